@@ -9,9 +9,15 @@ import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 
 /** A log of which a test says what becomes of messages; everything else it takes at once. */
 abstract class ScriptedLog implements MessageLog {
+  /** The delayed messages by their offset, which are all that this log reads back. */
+  private final Map<Long, Message> delayed = new ConcurrentHashMap<>();
+
   /** A publish record has been appended. */
   void published(AppendListener listener) {
     listener.appended(Durability.LOG);
@@ -27,6 +33,9 @@ abstract class ScriptedLog implements MessageLog {
 
   @Override
   public void append(LogRecord record, Durability atLeast, AppendListener listener) {
+    if (record instanceof LogRecord.Delay delay) {
+      delayed.put(delay.offset(), delay.message());
+    }
     if (record instanceof LogRecord.Publish) {
       published(listener);
     } else {
@@ -36,13 +45,15 @@ abstract class ScriptedLog implements MessageLog {
 
   @Override
   public void read(ReadRequest request, PageListener listener) {
-    listener.read(new LogPage(new long[0], new Message[0], 0, request.to(), 0, List.of()));
-  }
-
-  /** This log reads nothing back, so delayed messages must stay in memory. */
-  @Override
-  public boolean supports(LogRecord record) {
-    return !(record instanceof LogRecord.DelayedPositions);
+    long[] offsets =
+        delayed.keySet().stream()
+            .filter(_ -> request.partition() == LogRecord.Delay.PARTITION)
+            .mapToLong(Long::longValue)
+            .filter(offset -> offset >= request.from() && offset < request.to())
+            .sorted()
+            .toArray();
+    Message[] messages = LongStream.of(offsets).mapToObj(delayed::get).toArray(Message[]::new);
+    listener.read(new LogPage(offsets, messages, offsets.length, request.to(), 0, List.of()));
   }
 
   @Override

@@ -13,7 +13,7 @@ import java.util.OptionalInt;
  *
  * <p>The cluster's {@link FormatLevel} is the lowest that its members have reported. It never falls
  * below that of a record in the log, which every member has to read anyway. A member that has not
- * answered yet counts as the oldest release, unless the cluster is new.
+ * answered yet counts as the oldest supported release, unless the cluster is new.
  */
 final class ClusterFormat {
   private static final Logger LOG = Logger.of(ClusterFormat.class);
@@ -47,11 +47,6 @@ final class ClusterFormat {
             .mapToInt(node -> levels.getOrDefault(node, unknown))
             .reduce(FormatLevel.NEWEST, Math::min);
     reported = OptionalInt.of(lowest);
-  }
-
-  /** Returns whether every member can read a format level. */
-  synchronized boolean allRead(int wanted) {
-    return level() >= wanted;
   }
 
   private int level() {

@@ -54,8 +54,8 @@ final class Copier {
   /** The order whose copy has arrived but has not been read yet. */
   private @Nullable Order copied;
 
-  /** The source of the journal until an engine has read the copy; otherwise empty. */
-  private String unreadFrom = "";
+  /** Whether the journal is a copy that no engine has read yet. */
+  private boolean unread;
 
   /** A request for a journal copy, which the replicator waits for. */
   private record Order(String leader, CompletableFuture<LogPosition> done) {}
@@ -96,7 +96,7 @@ final class Copier {
 
   /** Returns whether the journal is a copy that no engine has read yet. The node's thread. */
   boolean isUnread() {
-    return !unreadFrom.isEmpty();
+    return unread;
   }
 
   /**
@@ -109,13 +109,12 @@ final class Copier {
     if (now == null && !isRepairDue()) {
       return;
     }
-    blameSourceIfDamaged();
     copied = null;
     var attempt = new Attempt(replicator, now);
     try {
       attempt.run(now == null ? purged : replicator.standing().committed().index());
       copied = now;
-      unreadFrom = attempt.from;
+      unread = true;
       lastFailure = "";
     } catch (BlipException e) {
       String failure = attempt.from + e.getMessage();
@@ -176,7 +175,7 @@ final class Copier {
     }
 
     private void copy(boolean acceptsDamage) {
-      boolean damaged = !journal.condition().mayBeHealthy();
+      boolean damaged = !journal.condition().isHealthy();
       if (damaged) {
         LOG.error(
             "event=cluster_journal_damaged node={} setting the journal aside and copying"
@@ -191,7 +190,6 @@ final class Copier {
           awaitRaftLog();
         }
         if (!receiver.receive(source, terms, counters.copiedBytes::addAndGet)) {
-          sources.sentDamage(from);
           throw new BlipException.StorageFailed("its journal has a damaged record");
         }
         journal.replaced();
@@ -204,7 +202,7 @@ final class Copier {
      * at a restart looks as if the log had lost its end, and the node would give up its vote.
      */
     private void awaitRaftLog() {
-      long needed = Introduction.decode(ask(new Question.Introduce(true))).applied();
+      long needed = Introduction.decode(ask(new Question.Introduce())).applied();
       long startNanos = threads.nanos();
       while (replicator.standing().committed().index() < needed) {
         if (threads.nanos() - startNanos >= CATCH_UP_NANOS) {
@@ -220,7 +218,7 @@ final class Copier {
     private Map<String, Introduction> introductions(List<String> nodes) {
       Map<String, CompletableFuture<ByteBuffer>> asked = new TreeMap<>();
       nodes.forEach(
-          node -> asked.put(node, replicator.ask(node, new Question.Introduce(true).encode())));
+          node -> asked.put(node, replicator.ask(node, new Question.Introduce().encode())));
       await(
           CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new)),
           INTRODUCTION_NANOS);
@@ -260,22 +258,14 @@ final class Copier {
     }
   }
 
-  /** Missing records show only when the copy is opened. */
-  private void blameSourceIfDamaged() {
-    if (isUnread() && !journal.condition().mayBeHealthy()) {
-      sources.sentDamage(unreadFrom);
-    }
-  }
-
   private void forget(Order done) {
     monitor.change(() -> order = done.equals(order) ? null : order);
   }
 
   /** Completes a copy, now that the journal has been read up to this entry. */
   void read(LogPosition stored) {
-    blameSourceIfDamaged();
-    unreadFrom = "";
-    if (journal.condition().mayBeHealthy()) {
+    unread = false;
+    if (journal.condition().isHealthy()) {
       repairPauseNanos = PAUSE_NANOS;
     }
     Order now = copied;

@@ -2,10 +2,8 @@ package io.blipmq.cluster;
 
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Judges the other members as sources of a journal, by what they say of themselves. Any thread. */
 final class CopySources {
@@ -13,7 +11,6 @@ final class CopySources {
   private static final int ATTEMPTS = 3;
 
   // Guarded by this.
-  private final Set<String> sentDamage = new HashSet<>();
   private final Map<String, Integer> failures = new HashMap<>();
 
   /** Returns the nodes that can supply a healthy journal now, the best first. */
@@ -44,15 +41,7 @@ final class CopySources {
 
   private boolean mayBeHealthy(String node, Map<String, Introduction> answers) {
     Introduction answer = answers.get(node);
-    return answer == null
-        || (answer.journal() == JournalCondition.UNKNOWN
-            ? !sentDamage.contains(node)
-            : answer.journal().mayBeHealthy());
-  }
-
-  /** Notes that a node has sent damaged records, which earlier releases do not notice. */
-  synchronized void sentDamage(String node) {
-    sentDamage.add(node);
+    return answer == null || answer.journal().isHealthy();
   }
 
   /** Notes that a copy from a node has failed, for any reason. */

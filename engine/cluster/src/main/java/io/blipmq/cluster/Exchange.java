@@ -48,7 +48,7 @@ final class Exchange {
 
   private ByteBuffer answer(Question question) {
     return switch (question) {
-      case Question.Introduce introduce -> introduction.get().encode(introduce);
+      case Question.Introduce ignored -> introduction.get().encode();
       case Question.Begin ignored -> snapshots.begin();
       case Question.Read read -> snapshots.read(read);
       case Question.Digest digest -> snapshots.digest(digest);

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Logs when another node falls silent, falls behind or recovers, and when the nodes' clocks or keys
- * differ. One thread, once a second.
+ * Logs when another node falls silent, falls behind or recovers, and when the nodes' releases,
+ * clocks or keys differ. One thread, once a second.
  */
 final class HealthLog {
   private static final Logger LOG = Logger.of(HealthLog.class);

@@ -82,7 +82,7 @@ final class Neighbours {
     long nanos = threads.nanos();
     var unused =
         replicator
-            .ask(node, new Question.Introduce(true).encode())
+            .ask(node, new Question.Introduce().encode())
             .whenComplete((answer, failure) -> {
               if (failure == null) {
                 answered(node, Introduction.decode(answer), now, millis, nanos);
@@ -177,9 +177,15 @@ final class Neighbours {
     return all;
   }
 
-  /** Describes a node whose clock or API keys do not match this node's. */
+  /** Describes a node whose release, clock or API keys do not match this node's. */
   synchronized Optional<String> mismatch(String keys) {
     for (Map.Entry<String, Seen> other : seen.entrySet()) {
+      if (!other.getValue().introduction().isSupported()) {
+        return Optional.of(
+            ("%s runs a release before 1.7.0, and cannot apply this release's records; stop it and"
+                    + " upgrade it")
+                .formatted(other.getKey()));
+      }
       long skewMillis = other.getValue().stats().clockSkew().toMillis();
       if (Math.abs(skewMillis) > ALLOWED_SKEW_MILLIS) {
         return Optional.of(

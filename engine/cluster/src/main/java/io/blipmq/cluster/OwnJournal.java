@@ -91,7 +91,7 @@ final class OwnJournal implements SnapshotServer.Source {
         "; it is replaced as soon as a node with a healthy journal is running. If there is none,"
             + " see \"Damage\" in docs/cluster.md";
     return switch (condition()) {
-      case UNKNOWN, HEALTHY -> Optional.empty();
+      case HEALTHY -> Optional.empty();
       case DAMAGED -> Optional.of("this node's journal is damaged" + remedy);
       case UNUSABLE -> Optional.of("this node's journal " + unusable + remedy);
     };

@@ -14,12 +14,8 @@ import java.nio.ByteBuffer;
  * </pre>
  */
 sealed interface Question {
-  /**
-   * Asks for the node's {@link Introduction}.
-   *
-   * @param detailed sent as one more byte, which the oldest release neither sends nor reads
-   */
-  record Introduce(boolean detailed) implements Question {}
+  /** Asks for the node's {@link Introduction}. A node of 1.7.0 needs the second byte. */
+  record Introduce() implements Question {}
 
   /** Asks for a snapshot of the journal. */
   record Begin() implements Question {}
@@ -36,8 +32,7 @@ sealed interface Question {
   default ByteBuffer encode() {
     ByteBuffer bytes = ByteBuffer.allocate(1 + 2 * Long.BYTES + Integer.BYTES);
     switch (this) {
-      case Introduce introduce ->
-          bytes.put(introduce.detailed ? new byte[] {1, 1} : new byte[] {1});
+      case Introduce ignored -> bytes.put(new byte[] {1, 1});
       case Begin ignored -> bytes.put((byte) 2);
       case Read read ->
           bytes.put((byte) 3).putLong(read.snapshot).putInt(read.file).putLong(read.position);
@@ -57,7 +52,7 @@ sealed interface Question {
     ByteBuffer bytes = question.duplicate();
     byte kind = bytes.get();
     return switch (kind) {
-      case 1 -> new Introduce(bytes.hasRemaining());
+      case 1 -> new Introduce();
       case 2 -> new Begin();
       case 3 -> new Read(bytes.getLong(), bytes.getInt(), bytes.getLong());
       case 4 -> new Digest(bytes.getLong(), bytes.getInt());

@@ -74,7 +74,7 @@ final class SnapshotServer {
   ByteBuffer digest(Question.Digest question) {
     LogSnapshot snapshot = snapshot(question.snapshot());
     StoredFile file = snapshot.files().get(question.file());
-    // Every release asks for each file's digest before it takes the file.
+    // A node asks for each file's digest before it takes the file.
     journal.prove(file);
     return ByteBuffer.wrap(snapshot.sha256(file));
   }

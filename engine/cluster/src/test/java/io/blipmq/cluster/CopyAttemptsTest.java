@@ -14,8 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Node b copies from a or c: which source it takes, on which terms, and when it tries again. */
 @Tag("expects:cluster_journal_damaged")
@@ -130,30 +128,6 @@ final class CopyAttemptsTest {
     assertThat(copy("c")).isNotDone();
     assertThat(copy("c")).isNotDone();
     assertThat(asked).containsExactly("c", "c", "c", "a", "c");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "on arrival, c, true",
-    "on opening, c, false",
-    "on reading, c, true",
-    "later, a, true"
-  })
-  void avoidsAnEarlierReleaseWhoseCopyShowedDamage(String when, String next, boolean keepsOld) {
-    others.conditions.put("a", JournalCondition.UNKNOWN);
-    arrivesWhole = !when.equals("on arrival");
-    repair();
-    if (when.equals("on reading")) {
-      journal.unusable("lacks records");
-    }
-    if (!when.equals("on opening")) {
-      copier.read(STORED);
-    }
-    threads.advance(Duration.ofSeconds(1));
-    repair();
-
-    assertThat(asked).containsExactly("a", next);
-    assertThat(terms).containsExactly(new Terms(false, true), new Terms(false, keepsOld));
   }
 
   @Test

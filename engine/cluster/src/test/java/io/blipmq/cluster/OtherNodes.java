@@ -63,7 +63,7 @@ final class OtherNodes implements Replicator {
 
   @Override
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
-    if (!(Question.decode(question) instanceof Question.Introduce introduce)) {
+    if (!(Question.decode(question) instanceof Question.Introduce)) {
       return snapshots.apply(node, Question.decode(question));
     }
     return theirs.containsKey(node)
@@ -77,7 +77,7 @@ final class OtherNodes implements Replicator {
                     keys,
                     format,
                     conditions.getOrDefault(node, JournalCondition.HEALTHY))
-                .encode(introduce))
+                .encode())
         : new CompletableFuture<>();
   }
 

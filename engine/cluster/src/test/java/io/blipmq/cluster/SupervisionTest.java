@@ -13,8 +13,8 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
+import io.blipmq.journal.format.FormatLevel;
 import io.blipmq.journal.format.RecordCodec;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -180,15 +180,17 @@ final class SupervisionTest {
   }
 
   @Test
-  void answersAnOlderNodeInItsOwnFormat() {
-    var older = (Question.Introduce) Question.decode(ByteBuffer.wrap(new byte[] {1}));
-    ByteBuffer answer =
-        new Introduction(1, 2, 3, "b:7878", false, "keys", 7, JournalCondition.DAMAGED)
-            .encode(older);
+  void refusesAMemberBelowTheOldestLevel() {
+    others.format = FormatLevel.OLDEST;
+    pass(1, true);
+    assertThat(supervision.problem(others.standing())).isEmpty();
 
-    assertThat(answer.remaining()).isEqualTo(24 + "b:7878".length());
-    assertThat(Introduction.decode(answer))
-        .isEqualTo(new Introduction(1, 2, 3, "b:7878", true, "", 1, JournalCondition.UNKNOWN));
+    others.format = FormatLevel.OLDEST - 1;
+    pass(1, true);
+    assertThat(supervision.problem(others.standing()).orElseThrow())
+        .startsWith("a runs a release before 1.7.0");
+    assertThat(supervision.others().values()).hasSize(2).noneMatch(one -> one.caughtUp());
+    assertThat(new CopySources().usable(supervision.answers(), "a")).isEmpty();
   }
 
   @Test

@@ -39,7 +39,6 @@ public final class MemoryLog implements MessageLog {
   private volatile Executor readExecutor = Runnable::run;
   private int reads;
   private int messagesRead;
-  private volatile boolean olderMember;
   private volatile Durability durability = Durability.LOG;
   private int replayFrom;
 
@@ -319,16 +318,6 @@ public final class MemoryLog implements MessageLog {
   public MemoryLog replicated() {
     durability = Durability.REPLICATED;
     return this;
-  }
-
-  /** Whether the log acts as a cluster with a member of an older release. */
-  public void olderMember(boolean present) {
-    olderMember = present;
-  }
-
-  @Override
-  public boolean supports(LogRecord record) {
-    return !olderMember;
   }
 
   @Override

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +47,6 @@ final class Compactor {
   /** The segments in which a copy has met damage. They stay as they are, for a repair. */
   private final Set<Long> damaged = new HashSet<>();
 
-  private volatile BooleanSupplier allowed = () -> true;
   private @Nullable Run running;
   private boolean awaitsEngine;
   private long pauseNanos;
@@ -75,16 +73,8 @@ final class Compactor {
     survey = new UsageSurvey(context.disk(), context.log(), indexes, reader, nanos);
   }
 
-  /** Any thread. */
-  void allowOnlyIf(BooleanSupplier condition) {
-    allowed = condition;
-  }
-
   /** Adds samples to the segments that may be compacted; empty if that takes another call. */
   Optional<List<SegmentUsage>> survey(List<SegmentUsage> segments, LogNeeds needs) {
-    if (!allowed.getAsBoolean()) {
-      return Optional.of(segments);
-    }
     context.health().damages().forEach(damage -> damaged.add(damage.segment()));
     List<Long> ids =
         segments.stream()
@@ -178,7 +168,7 @@ final class Compactor {
     List<Long> segments = run.copy().segments();
     long before = segments.stream().mapToLong(context.log()::bytes).sum();
     survey.forget(segments.getFirst());
-    if (!remover.sync() || run.copy().isOutdated() || !allowed.getAsBoolean()) {
+    if (!remover.sync() || run.copy().isOutdated()) {
       giveUp();
       return;
     }

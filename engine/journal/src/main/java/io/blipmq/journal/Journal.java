@@ -36,7 +36,6 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -321,13 +320,6 @@ public final class Journal implements MessageLog {
    */
   public CompletableFuture<Void> check(long segment) {
     return scrubber.check(segment);
-  }
-
-  /**
-   * Compacts only while a condition holds: other nodes of a cluster must be able to read the files.
-   */
-  public void compactOnlyIf(BooleanSupplier condition) {
-    compactor.allowOnlyIf(condition);
   }
 
   /**

@@ -129,11 +129,10 @@ final class CompactionTest {
 
   @Test
   void doesNotEndABackupOfANearlyFullJournal() {
-    sparse.journal.compactOnlyIf(() -> false);
     while (sparse.journal.stats().storedBytes() <= SparseJournal.CONFIG.maxBytes() * 0.9) {
-      sparse.fill(1, 10).reclaim();
+      sparse.fill(1, 1).reclaim();
     }
-    sparse.journal.compactOnlyIf(() -> true);
+    sparse.needed.removeIf(offset -> offset % 10 != 0);
     assertThat(sparse.journal.health().reason()).contains("max_bytes");
     try (LogSnapshot snapshot = sparse.journal.snapshot()) {
       sparse.reclaim();
@@ -141,16 +140,6 @@ final class CompactionTest {
     }
     sparse.reclaim();
     assertThat(sparse.compactions()).isPositive();
-  }
-
-  @Test
-  void waitsUntilItIsAllowed() {
-    sparse.journal.compactOnlyIf(() -> false);
-    sparse.fill(5, 10).reclaim();
-    assertThat(sparse.journal.stats().compactions()).isEqualTo(LogStats.Compactions.NONE);
-    sparse.journal.compactOnlyIf(() -> true);
-    sparse.reclaim();
-    assertThat(sparse.compactions()).isOne();
   }
 
   @Test

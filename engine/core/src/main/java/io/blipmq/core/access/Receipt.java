@@ -7,8 +7,7 @@ import java.util.HexFormat;
 
 /**
  * Names one delivery, for a client that settles it in a later request. As text it is {@code
- * signature-number-offset}, which is the form that every release has had. The number packs these
- * fields, from the most significant:
+ * signature-number-offset}. The number packs these fields, from the most significant:
  *
  * <pre>
  *   group (32 bits) │ topic (32) │ partition (16) │ tag (16) │ owner (64)

@@ -99,7 +99,7 @@ public final class Subscriber {
     this.ready = ready;
     this.consumer = consumer;
     this.epoch =
-        request.remote && registry.topics().epochs().allowsBookmarks()
+        request.remote
             ? OptionalLong.of(registry.topics().epochs().current())
             : OptionalLong.empty();
     this.state = SubscriberState.of(consumer, request.options, request.remote);
@@ -391,14 +391,9 @@ public final class Subscriber {
         () -> to.retained(value.topic, value.partition, value.offset, value.message));
   }
 
-  /** Returns false if a member of the cluster could not resume after a bookmark. */
-  public boolean hasBookmarks() {
-    return epoch.isPresent();
-  }
-
   /**
    * Returns the bookmark after everything that the sink has got, or is being offered. Empty if it
-   * has {@linkplain #hasBookmarks none}, and until the gap of a resume is told. Takes no lock.
+   * is embedded, and until the gap of a resume is told. Takes no lock.
    */
   public Optional<String> bookmark() {
     return epoch.isEmpty() || holdsBookmark

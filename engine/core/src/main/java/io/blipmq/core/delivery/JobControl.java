@@ -1,8 +1,6 @@
 package io.blipmq.core.delivery;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
-import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.port.Outcome;
 
@@ -11,11 +9,6 @@ public record JobControl(Cursor cursor, long offset) {
   /** Drops the message, or marks it to be dropped once its worker stops. */
   public Cancellation cancel() {
     Subscription group = cursor.subscription;
-    AttemptStore store = group.attempts();
-    if (store != null && !store.writesRows()) {
-      throw new BlipException.Conflict(
-          "a member of the cluster cannot store canceled jobs; upgrade all members first");
-    }
     UnackedMessage entry = cursor.taken().findDelivered(offset);
     if (entry != null && entry.state == EntryState.DEAD) {
       return Cancellation.ENDED;
@@ -29,7 +22,7 @@ public record JobControl(Cursor cursor, long offset) {
     }
     if (row != null && (inFlight || cursor.recovery().isLeasedUnread(offset))) {
       row.cancel();
-      if (store != null) {
+      if (group.attempts() != null) {
         cursor.requireAttempts().storeHeld(row);
       }
       if (inFlight && entry != null && entry.consumer != null) {

@@ -51,9 +51,6 @@ public final class Epochs {
   /** The size of the version, two arrival numbers, and the number of epochs. */
   private static final int HEADER_BYTES = 1 + 2 * Long.BYTES + 1;
 
-  private static final LogRecord ANY_ENTRY =
-      new LogRecord.TablePut(LogRecord.TablePut.EPOCHS, KEY, Message.of(""));
-
   private final Registry registry;
   private final EngineServices services;
   private final ArrivalClock clock;
@@ -92,11 +89,6 @@ public final class Epochs {
     this.clock = services.arrivals();
     this.opening = new OpeningReplay(clock);
     this.removed = new RemovedTopics(services.budget());
-  }
-
-  /** Returns false while a member of the cluster could not resume from a bookmark. */
-  public boolean allowsBookmarks() {
-    return services.log().map(log -> log.supports(ANY_ENTRY)).orElse(true);
   }
 
   /**
@@ -324,7 +316,7 @@ public final class Epochs {
   }
 
   private void store() {
-    if (!stored && services.journaled() && allowsBookmarks()) {
+    if (!stored && services.journaled()) {
       stored = true;
       put(header(0, 0));
     }

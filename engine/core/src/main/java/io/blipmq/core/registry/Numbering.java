@@ -1,11 +1,9 @@
 package io.blipmq.core.registry;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Serials;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -32,12 +30,7 @@ public final class Numbering {
 
   private final SerialCounter topics = new SerialCounter();
   private final SerialCounter subscriptions = new SerialCounter();
-  private final Optional<RetryingLog> log;
   private long freshOffset = MIN_FRESH_OFFSET;
-
-  Numbering(Optional<RetryingLog> log) {
-    this.log = log;
-  }
 
   public SerialCounter topics() {
     return topics;
@@ -55,15 +48,6 @@ public final class Numbering {
   /** Notes that a topic that is gone has used the offsets before this one. */
   public void retireOffsets(long end) {
     freshOffset = Math.max(freshOffset, end);
-  }
-
-  /** Throws if a member of the cluster would mistake this serial for that of an earlier lap. */
-  void checkStorable(long serial, String kind) {
-    if (Serials.lap(serial) > 0 && log.filter(one -> !one.supports(entry())).isPresent()) {
-      throw new BlipException.QueueFull(
-          "the cluster has used all %d %s numbers, and a member cannot reuse them; upgrade all members"
-              .formatted(Serials.PER_LAP, kind));
-    }
   }
 
   /** Appends the state that a checkpoint's first record cannot hold, if there is any. */

@@ -122,7 +122,6 @@ public final class SubscriptionRegistry {
     long serial = serials.next(byId::containsKey);
     if (group.isPresent()) {
       log.ifPresent(RetryingLog::refuseIfOwed);
-      topics.numbering().checkStorable(serial, "subscription");
     }
     var identity = new Subscription.Identity(serial, pattern, group, options.filter(), passive);
     boolean shares =
@@ -274,12 +273,6 @@ public final class SubscriptionRegistry {
     changes.filter().ifPresent(filter -> declareFilter(subscription, filter));
     GroupSettings altered = subscription.ownSettings().with(GroupSettings.of(changes.toMap()));
     if (!altered.equals(subscription.ownSettings())) {
-      var record = new LogRecord.SubscriptionAltered(subscription.id(), altered.toMap());
-      if (changes.hasLimits()
-          && subscription.services().log().filter(one -> !one.supports(record)).isPresent()) {
-        throw new BlipException.Conflict(
-            "a member of the cluster cannot apply limits; upgrade all members first");
-      }
       subscription.alter(altered);
       record(subscription, altered(subscription));
     }

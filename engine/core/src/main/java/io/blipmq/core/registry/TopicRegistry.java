@@ -76,7 +76,7 @@ public final class TopicRegistry {
     this.log = log;
     this.rules = rules;
     this.epochs = new Epochs(registry);
-    this.numbering = new Numbering(log);
+    this.numbering = new Numbering();
   }
 
   public @Nullable BrokerTopic find(String name) {
@@ -237,7 +237,6 @@ public final class TopicRegistry {
     TopicName.check(name);
     log.ifPresent(RetryingLog::refuseIfOwed);
     long serial = numbering.topics().next(byId::containsKey);
-    numbering.checkStorable(serial, "topic");
     Collection<Subscription> readers = registry.subscriptions().readingWithCursors(name);
     TailRegistry.Matches matches = tails().matches(name);
     long cursors = 0;

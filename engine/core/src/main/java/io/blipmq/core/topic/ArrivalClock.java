@@ -115,8 +115,7 @@ public final class ArrivalClock {
     readUnnumbered = true;
   }
 
-  /** Notes that the journal cannot store this number. */
-  void unnumbered(long arrival) {
+  private void unnumbered(long arrival) {
     lastUnnumbered.accumulateAndGet(arrival, Math::max);
   }
 }

@@ -12,7 +12,6 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.attempt.Failure;
-import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.table.Table;
 import java.time.Duration;
@@ -279,19 +278,6 @@ final class WaitingPositionsTest {
     kill(false);
     assertThat(new SubscriptionReport(group()).status(partition(), 0, null))
         .contains(new MessageStatus.Waiting(5, Duration.ofHours(1)));
-  }
-
-  @Test
-  void attemptsStayInTheTableWhileAClusterHasAnOlderMember() {
-    log().olderMember(true);
-    blockKey(1);
-    kill(true);
-    assertThat(log().records()).noneMatch(LogRecord.AttemptRows.class::isInstance);
-    assertThat(engine.broker.table(AttemptStore.TABLE).entries()).hasSize(1);
-    assertThat(work(worker::ack)).isEmpty();
-    engine.advance(Duration.ofHours(1));
-    assertThat(work(worker::ack).getFirst().attempt()).isEqualTo(2);
-    assertThat(engine.broker.table(AttemptStore.TABLE).entries()).isEmpty();
   }
 
   @Test

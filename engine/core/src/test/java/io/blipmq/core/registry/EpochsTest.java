@@ -259,14 +259,6 @@ class EpochsTest {
         .isEqualTo(Missed.POSSIBLE);
   }
 
-  @Test
-  void anOlderMemberPreventsBookmarks() {
-    log.olderMember(true);
-    assertThat(epochs().allowsBookmarks()).isFalse();
-    log.olderMember(false);
-    assertThat(epochs().allowsBookmarks()).isTrue();
-  }
-
   /** The entry is that of the journal's fixture for format level 5. */
   @Test
   void readsTheFirstVersionOfItsEntry() {

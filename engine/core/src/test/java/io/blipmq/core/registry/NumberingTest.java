@@ -1,7 +1,6 @@
 package io.blipmq.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
@@ -31,22 +30,6 @@ final class NumberingTest {
   void numbersWrapAroundThoseInUse() {
     assertThat(Serials.nextNumber(LAST - 1, _ -> false)).isEqualTo(LAST);
     assertThat(Serials.nextNumber(LAST - 1, Set.of(LAST, 1, 2)::contains)).isEqualTo(3);
-  }
-
-  @Test
-  void anOlderMemberHoldsBackOnlyNewTopicsAndGroups() {
-    var log = new MemoryLog(List.of(USED_UP, created(1, "t")));
-    log.olderMember(true);
-    Engine engine = Engine.on(log);
-    Engine.Reader unnamed = engine.reader("t", SubscribeOptions.unnamed());
-    engine.publish("t", "a");
-
-    assertThat(unnamed.texts()).containsExactly("a");
-    assertThatThrownBy(() -> engine.reader("t", GROUP)).hasMessageContaining("upgrade all");
-    assertThatThrownBy(() -> engine.broker.topic("u")).hasMessageContaining("upgrade all");
-    log.olderMember(false);
-    engine.publish("u", "b");
-    assertThat(engine.reader("u", GROUP).texts()).containsExactly("b");
   }
 
   @Test

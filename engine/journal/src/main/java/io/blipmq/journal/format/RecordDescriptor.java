@@ -76,6 +76,8 @@ public final class RecordDescriptor {
   public static final byte DELAY_STORED = 35;
 
   static final byte DELAYED_POSITIONS = 36;
+
+  /** Only read. Its body is that of a {@link #SUBSCRIPTION_ALTERED}. */
   public static final byte SUBSCRIPTION_LIMITED = 37;
 
   /** The body of {@link #ATTEMPT_ROWS}, followed by the number of seeks. */

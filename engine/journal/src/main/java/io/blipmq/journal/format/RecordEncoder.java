@@ -51,15 +51,15 @@ public final class RecordEncoder {
               Integer.BYTES
                   + TextEncoder.bytes(created.name())
                   + optionBytes(created.options())
-                  + (isOldest(created) ? 0 : 1 + 2 * Long.BYTES)
+                  + 1
+                  + 2 * Long.BYTES
                   + RecordTail.bytes(created.settings().toMap())
                   + RecordTail.bytes(RecordTail.ofLap(created.lap()));
           case LogRecord.TopicAltered altered ->
               Integer.BYTES
                   + optionBytes(altered.options())
                   + RecordTail.bytes(altered.settings().toMap());
-          case LogRecord.TopicDeleted deleted ->
-              Integer.BYTES + (isOldest(deleted) ? 0 : Long.BYTES);
+          case LogRecord.TopicDeleted deleted -> Integer.BYTES + Long.BYTES;
           case LogRecord.TopicPurged purged -> Integer.BYTES + listBytes(purged.before());
           case LogRecord.MessageFilterChanged changed ->
               Integer.BYTES + TextEncoder.bytes(changed.filter());
@@ -136,11 +136,6 @@ public final class RecordEncoder {
       case LogRecord.DelayedPositions delayed -> encode(delayed, target);
       case LogRecord.Release release -> encode(release, target);
       case LogRecord.Settle settle -> encode(settle, target);
-      case LogRecord.TopicCreated created when isOldest(created) -> {
-        target.put(RecordDescriptor.TOPIC_CREATED).put((byte) 2).putInt(created.topic());
-        TextEncoder.encode(created.name(), target);
-        encode(created.options(), target);
-      }
       case LogRecord.TopicCreated created -> {
         begin(RecordDescriptor.TOPIC_CREATED, target).putInt(created.topic());
         TextEncoder.encode(created.name(), target);
@@ -157,8 +152,6 @@ public final class RecordEncoder {
         encode(altered.options(), target);
         RecordTail.encode(altered.settings().toMap(), target);
       }
-      case LogRecord.TopicDeleted deleted when isOldest(deleted) ->
-          target.put(RecordDescriptor.TOPIC_DELETED).put((byte) 1).putInt(deleted.topic());
       case LogRecord.TopicDeleted deleted ->
           begin(RecordDescriptor.TOPIC_DELETED, target)
               .putInt(deleted.topic())
@@ -170,12 +163,7 @@ public final class RecordEncoder {
       case LogRecord.SubscriptionAltered altered ->
           RecordTail.encode(
               altered.settings(),
-              begin(
-                      FormatLevel.hasLimits(altered)
-                          ? RecordDescriptor.SUBSCRIPTION_LIMITED
-                          : RecordDescriptor.SUBSCRIPTION_ALTERED,
-                      target)
-                  .putInt(altered.subscription()));
+              begin(RecordDescriptor.SUBSCRIPTION_ALTERED, target).putInt(altered.subscription()));
       case LogRecord.MessageFilterChanged changed -> {
         begin(RecordDescriptor.MESSAGE_FILTER_CHANGED, target).putInt(changed.subscription());
         TextEncoder.encode(changed.filter(), target);
@@ -421,11 +409,6 @@ public final class RecordEncoder {
 
   private static void encode(Duration duration, ByteBuffer target) {
     target.putLong(duration.getSeconds()).putInt(duration.getNano());
-  }
-
-  /** Whether a record can use the oldest version, which every member of a cluster can read. */
-  private static boolean isOldest(LogRecord record) {
-    return FormatLevel.of(record) == FormatLevel.OLDEST;
   }
 
   /** Begins a record whose newest version differs only in the broker's times of its message. */

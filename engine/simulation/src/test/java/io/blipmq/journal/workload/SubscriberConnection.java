@@ -52,9 +52,6 @@ final class SubscriberConnection implements SubscriberSink {
       cut();
     }
     if (subscriber == null) {
-      if (!world.broker().epochs().allowsBookmarks()) {
-        return false;
-      }
       SimulationTrace.say("%s connects after %s", model.name, bookmark.isPresent());
       while (!model.options.filter().isEmpty() && neighbors.size() < NEIGHBORS) {
         var idle = SubscribeOptions.unnamed().withFilter("key == 'nobody'");

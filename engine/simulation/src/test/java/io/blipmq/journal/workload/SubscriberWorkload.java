@@ -315,7 +315,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
 
   private void provokeGaps() {
     start();
-    if (!provoked && world.broker().epochs().allowsBookmarks()) {
+    if (!provoked) {
       provoked = true;
       new ProvokedGaps(world).check(() -> connections.forEach(one -> one.model.allowDoubt()));
     }

@@ -27,10 +27,10 @@ record EventRequest(
   static final String BOOKMARKS = "Blipmq-Bookmarks";
 
   /**
-   * The id of a stream while a cluster has no bookmarks. It marks the next request as a reconnect,
-   * which is told of a gap.
+   * The id that a leader of 1.7.0 gives a stream while a member has not answered yet. A client that
+   * returns with it is told of a gap.
    */
-  static final String NO_BOOKMARK = "none";
+  private static final String NO_BOOKMARK = "none";
 
   /** Where polyfills of EventSource send their last id, to avoid a CORS preflight. */
   static final String POLYFILL_ID = "lastEventId";

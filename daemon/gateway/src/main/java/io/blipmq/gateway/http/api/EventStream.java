@@ -126,11 +126,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
 
   /** Tells the peer its position, so that it can resume even before the first message. */
   private void writeFirstId() {
-    if (subscriber().hasBookmarks()) {
-      subscriber().bookmark().ifPresent(this::writePosition);
-    } else {
-      writePosition(EventRequest.NO_BOOKMARK);
-    }
+    subscriber().bookmark().ifPresent(this::writePosition);
   }
 
   /** Writes an id without a message. A page sees an id only if its event has a name and data. */
@@ -250,10 +246,8 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     if (!exchange.over()) {
       if (exchange.writable()) {
         part.heartbeat();
-        if (subscriber().hasBookmarks()) {
-          subscriber().advance();
-          subscriber().bookmark().ifPresent(this::writePosition);
-        }
+        subscriber().advance();
+        subscriber().bookmark().ifPresent(this::writePosition);
         flush();
       }
       beatLater();

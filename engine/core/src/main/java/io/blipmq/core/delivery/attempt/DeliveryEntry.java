@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An entry of the table {@link AttemptStore#TABLE}: a recorded delivery, or a waiting message as
- * older releases read it. Immutable.
+ * releases up to 1.0.0 stored it. Immutable.
  */
 record DeliveryEntry(Message value) {
   /**

@@ -2,7 +2,6 @@ package io.blipmq.core.topic.delay;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.DelayedPositions.Position;
-import io.blipmq.core.topic.EngineServices;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -15,22 +14,15 @@ import java.util.function.Predicate;
  */
 public final class DelayCheckpoint {
   private static final int SLICE = 32;
-  private static final LogRecord POSITIONS = new LogRecord.DelayedPositions(List.of());
 
-  private final EngineServices services;
   private final DelayIndex index;
 
   // Guarded by the index.
   private List<Delayed> moved = new ArrayList<>();
   private boolean wanted;
 
-  DelayCheckpoint(EngineServices services, DelayIndex index) {
-    this.services = services;
+  DelayCheckpoint(DelayIndex index) {
     this.index = index;
-  }
-
-  boolean storesPositions() {
-    return services.log().filter(log -> log.supports(POSITIONS)).isPresent();
   }
 
   /** Notes that a journaled message has no position. Requires the index's monitor. */
@@ -41,8 +33,8 @@ public final class DelayCheckpoint {
   /** Returns and clears the request for a checkpoint that would free payloads. */
   public boolean takeRequest() {
     synchronized (index) {
-      boolean due = wanted && storesPositions();
-      wanted &= !due;
+      boolean due = wanted;
+      wanted = false;
       return due;
     }
   }
@@ -88,10 +80,8 @@ public final class DelayCheckpoint {
   }
 
   private LogRecord withPayload(Delayed one) {
-    if (storesPositions()) {
-      index.assignOffset(one);
-      moved.add(one);
-    }
+    index.assignOffset(one);
+    moved.add(one);
     return LogRecord.Delay.again(
             one.topic(),
             one.lane.partition,
