@@ -11,7 +11,6 @@ import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.journal.Journal;
-import io.blipmq.journal.format.FormatLevel;
 import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.NewerRecordException;
 import java.nio.ByteBuffer;
@@ -100,7 +99,6 @@ final class ClusterLog implements MessageLog {
     this.threads = threads;
     this.counters = counters;
     monitor = threads.monitor();
-    journal.compactOnlyIf(() -> format.allRead(FormatLevel.OUTCOMES));
     store = new LocalStore(journal, threads);
     proposals = new Proposals(threads);
     this.owner = owner;

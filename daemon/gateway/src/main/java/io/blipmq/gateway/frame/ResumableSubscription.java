@@ -66,10 +66,7 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
   @Override
   ServerFrame.Subscribed subscribed() {
     lastBookmark = subscriber().bookmark().orElse("");
-    return new ServerFrame.Subscribed(
-        id(),
-        Optional.empty(),
-        Optional.of(lastBookmark).filter(any -> subscriber().hasBookmarks()));
+    return new ServerFrame.Subscribed(id(), Optional.empty(), Optional.of(lastBookmark));
   }
 
   @Override

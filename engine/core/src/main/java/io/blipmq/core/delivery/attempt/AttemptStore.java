@@ -35,9 +35,6 @@ public final class AttemptStore {
 
   private static final String EMBEDDED = "embedded";
   private static final int WATCHED_DELIVERIES = 4_096;
-  private static final LogRecord ANY_ROWS =
-      new LogRecord.AttemptRows(0, 0, 0, false, 0, List.of(), 0);
-
   final EngineServices services;
   private final long group;
   private final MessageLog log;
@@ -129,11 +126,6 @@ public final class AttemptStore {
         });
   }
 
-  /** Returns false while a cluster has a member that reads only the table. */
-  public boolean writesRows() {
-    return log.supports(ANY_ROWS);
-  }
-
   LogRecord record(int topic, int partition, boolean reset, int seeks, List<Long> rows) {
     return new LogRecord.AttemptRows(
         Serials.number(group), topic, partition, reset, errors().next(), rows, seeks);
@@ -183,7 +175,7 @@ public final class AttemptStore {
    * Returns a writer that appends a slice of a checkpoint in each call, and says if more follow.
    */
   public Predicate<Consumer<LogRecord>> checkpoint(List<AttemptTable> tables) {
-    Queue<AttemptTable> left = new ArrayDeque<>(writesRows() ? tables : List.of());
+    Queue<AttemptTable> left = new ArrayDeque<>(tables);
     return new Predicate<>() {
       private long from;
 

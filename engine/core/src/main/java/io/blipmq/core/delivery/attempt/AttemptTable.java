@@ -107,10 +107,8 @@ public final class AttemptTable {
   /** Starts a new generation of all messages, after a seek has cleared the table. */
   public void sought() {
     seeks++;
-    if (store.writesRows()) {
-      next.reset = true;
-      store.changed(this);
-    }
+    next.reset = true;
+    store.changed(this);
   }
 
   /** Returns the holders from before the start by offset. The caller removes those it restores. */
@@ -135,10 +133,6 @@ public final class AttemptTable {
     keep(row);
     row.storedMillis = services.millis();
     row.backoffMillis = Math.max(0, waitNanos / 1_000_000);
-    if (!store.writesRows()) {
-      put(row.offset, DeliveryEntry.of(row, null, false));
-      return;
-    }
     next.stored.add(row);
     if (entries.contains(row.offset)) {
       replaced.add(row.offset);
@@ -152,8 +146,6 @@ public final class AttemptTable {
     for (Attempts row = ceiling(0); row != null; row = ceiling(row.offset + 1)) {
       if (holders.remove(row.offset) != null) {
         row.leaseEnded(false);
-        store(row, 0);
-      } else if (row.backoffMillis > 0 && !store.writesRows()) {
         store(row, 0);
       } else if (row.backoffMillis > 0) {
         row.backoffMillis = 0;
@@ -177,11 +169,9 @@ public final class AttemptTable {
 
   /** Replaces a message's last error. {@link #store} must follow. */
   public void failed(Attempts row, Failure failure) {
-    if (store.writesRows()) {
-      keep(row);
-      store.errors().release(row.error);
-      row.error = store.errors().append(name(row.offset), failure);
-    }
+    keep(row);
+    store.errors().release(row.error);
+    row.error = store.errors().append(name(row.offset), failure);
   }
 
   /** Reads a message's last error. Completes on any thread. */
@@ -291,7 +281,7 @@ public final class AttemptTable {
 
   /** Forgets everything, because the cursor has moved or is gone. */
   public void clear() {
-    boolean reset = hadRows && store.isLoaded() && store.writesRows();
+    boolean reset = hadRows && store.isLoaded();
     remove(0, Long.MAX_VALUE);
     holders.clear();
     writing = new Round();

@@ -60,7 +60,7 @@ public final class DelayedMessages implements DelayStore {
     this.services = services;
     this.index = new DelayIndex(services, this::due);
     this.releases = new Releases(services, index);
-    this.checkpoint = new DelayCheckpoint(services, index);
+    this.checkpoint = new DelayCheckpoint(index);
   }
 
   private void due(Lane lane) {
@@ -121,7 +121,7 @@ public final class DelayedMessages implements DelayStore {
     Publish publish;
     synchronized (index) {
       long id = ++index.last;
-      long offset = !memoryOnly && checkpoint.storesPositions() ? id : 0;
+      long offset = memoryOnly ? 0 : id;
       var record =
           new LogRecord.Delay(
               topic.id(), chosen, id, dueMillis, producer, sequence, message, offset);
