@@ -2,6 +2,7 @@ package io.blipmq.codecs;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.blipmq.api.BlipException;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -87,17 +88,21 @@ final class DroppedData extends SimpleModule {
     if (element == null && value != null) {
       checkSubclass(mapper, declared, value.getClass());
     } else if (element != null && !element.isFinal() && !element.isJavaLangObject()) {
-      elements(value).forEach(each -> check(mapper, element, each));
+      Collection<?> all = elements(value);
+      if (all != null) {
+        all.forEach(each -> check(mapper, element, each));
+      }
     }
   }
 
-  private static Collection<?> elements(@Nullable Object container) {
+  /** Returns null for anything but a container. */
+  private static @Nullable Collection<?> elements(@Nullable Object container) {
     return switch (container) {
       case Collection<?> all -> all;
       case Map<?, ?> map -> map.values();
       case Object[] array -> Arrays.asList(array);
       case Optional<?> one -> one.stream().toList();
-      case null, default -> List.of();
+      case null, default -> null;
     };
   }
 
@@ -110,7 +115,8 @@ final class DroppedData extends SimpleModule {
     }
     SerializationContext context = mapper._serializationContext();
     ValueSerializer<?> used = context.findTypedValueSerializer(declared, true);
-    if (used instanceof BeanSerializerBase || used instanceof UnknownSerializer) {
+    if ((used instanceof BeanSerializerBase || used instanceof UnknownSerializer)
+        && addsState(actual, declared.getRawClass())) {
       List<String> lost = new ArrayList<>();
       try {
         lost.addAll(properties(context.findValueSerializer(actual)));
@@ -126,6 +132,14 @@ final class DroppedData extends SimpleModule {
               + "; use a codec of the subclass, a sealed interface of records, or @JsonTypeInfo");
     }
     CHECKED.get(actual).add(name);
+  }
+
+  /** Without a field of its own, a subclass can only compute its properties. */
+  private static boolean addsState(Class<?> actual, Class<?> declared) {
+    return Stream.<Class<?>>iterate(
+            actual, type -> !type.isAssignableFrom(declared), Class::getSuperclass)
+        .flatMap(type -> Stream.of(type.getDeclaredFields()))
+        .anyMatch(field -> !Modifier.isStatic(field.getModifiers()));
   }
 
   private static List<String> properties(ValueSerializer<?> serializer) {
@@ -219,11 +233,8 @@ final class DroppedData extends SimpleModule {
         SerializationConfig config,
         BeanDescription.Supplier bean,
         List<BeanPropertyWriter> properties) {
-      refuse(
-          bean.getBeanClass(),
-          properties.stream().filter(this::losesKind).map(BeanPropertyWriter::getName).toList(),
-          "these sealed members are written without @type, so they cannot be read; annotate their"
-              + " interface with @JsonTypeInfo(use = SIMPLE_NAME)");
+      List<BeanPropertyWriter> unnamed = properties.stream().filter(this::losesKind).toList();
+      properties.replaceAll(each -> unnamed.contains(each) ? new Unnamed(each, unnamed) : each);
       return properties;
     }
 
@@ -233,6 +244,55 @@ final class DroppedData extends SimpleModule {
           && !named.test(element)
           && Stream.of(JsonTypeInfo.class, JsonSerialize.class, JsonDeserialize.class)
               .allMatch(mapping -> property.getAnnotation(mapping) == null);
+    }
+  }
+
+  /** Writes a sealed member that has no {@code @type}, if it holds no value. */
+  private static final class Unnamed extends BeanPropertyWriter {
+    /** All such members of the class, so that one refusal names them together. */
+    private final List<BeanPropertyWriter> all;
+
+    Unnamed(BeanPropertyWriter usual, List<BeanPropertyWriter> all) {
+      super(usual);
+      this.all = all;
+    }
+
+    @Override
+    protected BeanPropertyWriter _new(PropertyName name) {
+      return new Unnamed(new BeanPropertyWriter(this, name) {}, all);
+    }
+
+    @Override
+    public void serializeAsProperty(Object bean, JsonGenerator out, SerializationContext context)
+        throws Exception {
+      check(bean);
+      super.serializeAsProperty(bean, out, context);
+    }
+
+    @Override
+    public void serializeAsElement(Object bean, JsonGenerator out, SerializationContext context)
+        throws Exception {
+      check(bean);
+      super.serializeAsElement(bean, out, context);
+    }
+
+    private void check(Object bean) throws Exception {
+      List<String> lost = new ArrayList<>();
+      for (BeanPropertyWriter member : all) {
+        if (holdsValue(member.get(bean))) {
+          lost.add(member.getName());
+        }
+      }
+      refuse(
+          bean.getClass(),
+          lost,
+          "these sealed members are written without @type, so they cannot be read; annotate their"
+              + " interface with @JsonTypeInfo(use = SIMPLE_NAME)");
+    }
+
+    private static boolean holdsValue(@Nullable Object member) {
+      Collection<?> elements = elements(member);
+      return elements == null ? member != null : elements.stream().anyMatch(Unnamed::holdsValue);
     }
   }
 

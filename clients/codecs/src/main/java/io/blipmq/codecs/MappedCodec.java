@@ -1,5 +1,6 @@
 package io.blipmq.codecs;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.codec.Codec;
 import io.blipmq.api.codec.MalformedPayloadException;
 import java.lang.reflect.Type;
@@ -47,6 +48,9 @@ final class MappedCodec<T> implements Codec<T> {
   public byte[] encode(T value) {
     try {
       return write(value);
+    } catch (JacksonException failure) {
+      // Jackson wraps a refusal that comes from within a value.
+      throw failure.getCause() instanceof BlipException.InvalidRequest refusal ? refusal : failure;
     } catch (LinkageError mismatch) {
       throw StandardCodecs.explained(mismatch);
     }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.blipmq.api.BlipException;
 import io.blipmq.api.codec.Codec;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +75,9 @@ final class DroppedDataTest {
     List<String> texts = new ArrayList<>();
     for (Codec<T> codec : List.of(Codec.json(type), Codec.cbor(type), Codec.json(type))) {
       Throwable thrown = catchThrowable(() -> codec.encode(value));
+      if (thrown != null) {
+        assertThat(thrown).isInstanceOf(BlipException.InvalidRequest.class);
+      }
       texts.add(thrown == null ? "" : thrown.getMessage().lines().findFirst().orElseThrow());
     }
     assertThat(texts).containsOnly(texts.getFirst());
@@ -149,11 +153,35 @@ final class DroppedDataTest {
     assertThat(refusals(Plan.class, new Plan(new Rest(), List.of(), new Rest())))
         .singleElement()
         .asString()
-        .contains("$Plan would lose first,then:", "@JsonTypeInfo");
+        .contains("$Plan would lose first:", "@JsonTypeInfo");
+    assertThat(refusals(Plan.class, new Plan(null, List.of(new Rest()), null)))
+        .singleElement()
+        .asString()
+        .contains("$Plan would lose then:");
     assertThat(refusals(Step.class, new Repeat(new Rest(), SealedRecordsTest.Signal.STOP)))
         .singleElement()
         .asString()
         .contains("$Repeat would lose command:");
+  }
+
+  @Test
+  void writesSealedMembersThatHoldNothing() {
+    var plan = new Plan(null, List.of(), new Rest());
+
+    assertThat(refusals(Plan.class, plan)).isEmpty();
+    assertThat(read(Plan.class, new String(Codec.json(Plan.class).encode(plan), UTF_8)))
+        .isEqualTo(plan);
+  }
+
+  static final class Greeted extends Order {
+    public String getGreeting() {
+      return "Dear " + customer;
+    }
+  }
+
+  @Test
+  void writesASubclassThatOnlyComputes() {
+    assertThat(refusals(Order.class, new Greeted())).isEmpty();
   }
 
   @SuppressWarnings("ArrayRecordComponent") // Jackson reads arrays with a deserializer of their own
