@@ -74,7 +74,9 @@ public final class BlipServer implements AutoCloseable {
     StatusPages pages =
         new StatusPages(config.metrics().maxSubscriptions(), config.metrics().maxTopics());
     try (StartupResources opened = new StartupResources()) {
-      pages.watchThreads();
+      if (!embedded) {
+        pages.watchThreads();
+      }
       opened.add(pages);
       Optional<Gateway> status = openPages(config, pages);
       status.ifPresent(opened::add);

@@ -160,6 +160,19 @@ final class FailedThreadIT {
     }
   }
 
+  @Test
+  void anEmbeddedServerDoesNotReportAnotherBrokersThread() throws Exception {
+    var settings = BrokerSettings.defaults().withListen("0");
+    try (BlipMQ healthy = BlipMQ.open(EmbeddedOptions.inMemory(), settings)) {
+      Thread other = Supervisor.essential("other", Fault.EXCEPTION::raise, failure -> {});
+      other.start();
+      other.join();
+
+      assertThat(get("127.0.0.1:" + healthy.port().orElseThrow(), "/healthz").body())
+          .contains("\"status\":\"ok\"");
+    }
+  }
+
   /** The JVM exits only if its heap is full, and not if it lacks threads or direct memory. */
   @Test
   @Tag("expects:timer_failed")

@@ -136,7 +136,10 @@ public final class StatusPages implements AutoCloseable {
     userFiles = reason;
   }
 
-  /** Starts counting the threads that fail, until {@link #close}. */
+  /**
+   * Starts counting the threads that fail, until {@link #close}. Only a daemon owns all threads of
+   * its process; an embedded server closes its port when one of its own fails.
+   */
   public void watchThreads() {
     failedThreads.start();
   }
