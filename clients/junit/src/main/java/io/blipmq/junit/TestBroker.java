@@ -33,7 +33,7 @@ final class TestBroker implements AutoCloseable, ExtensionContext.Store.Closeabl
             BrokerConfig.defaults(memory),
             Optional.empty(),
             standsStill ? clock.environment() : Environment.system());
-    blipmq = new EmbeddedBroker(broker);
+    blipmq = EmbeddedBroker.ofProgram(broker);
   }
 
   private void runTimers() {

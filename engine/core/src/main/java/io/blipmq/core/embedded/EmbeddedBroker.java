@@ -39,12 +39,7 @@ public final class EmbeddedBroker implements StandardBroker, BrokerTables<Messag
 
   /** Takes ownership of the broker, and closes it when this instance is closed. */
   public EmbeddedBroker(Broker broker) {
-    this(broker, null);
-  }
-
-  /** If a worker is given, a crash of the program counts against the messages it was handling. */
-  EmbeddedBroker(Broker broker, @Nullable Worker worker) {
-    this(broker, worker, OptionalInt.empty(), broker::close, null);
+    this(broker, null, OptionalInt.empty(), broker::close, null);
   }
 
   private EmbeddedBroker(
@@ -64,6 +59,14 @@ public final class EmbeddedBroker implements StandardBroker, BrokerTables<Messag
     this.worker = worker;
     this.port = port;
     this.close = close;
+  }
+
+  /**
+   * Returns the broker of a program, and takes ownership of it. Its publishers wait for slow
+   * readers, and a crash of the program counts against the messages that it was handling.
+   */
+  public static EmbeddedBroker ofProgram(Broker broker) {
+    return new EmbeddedBroker(broker, Worker.embedded(), OptionalInt.empty(), broker::close, null);
   }
 
   /**

@@ -6,7 +6,6 @@ import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.spi.BrokerProvider;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
-import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.MessageLogProvider;
@@ -40,7 +39,7 @@ public final class EmbeddedProvider implements BrokerProvider {
                         settings.journalCheck()));
     try {
       Broker broker = Broker.open(config(options, settings), log, Environment.system());
-      return Optional.of(new EmbeddedBroker(broker, Worker.embedded()));
+      return Optional.of(EmbeddedBroker.ofProgram(broker));
     } catch (RuntimeException e) {
       log.ifPresent(MessageLog::close);
       throw e;

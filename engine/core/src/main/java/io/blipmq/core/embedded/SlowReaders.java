@@ -149,7 +149,8 @@ final class SlowReaders {
       }
       long before = lag;
       lag = subscription.lag();
-      now = nanos();
+      // The polls count as time too, because a test's clock may stand still.
+      now = Math.max(nanos(), now + POLL_NANOS);
       movedNanos = reader.moved || lag < before ? now : movedNanos;
       waited = true;
     }
