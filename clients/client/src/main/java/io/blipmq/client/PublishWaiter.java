@@ -5,6 +5,7 @@ import io.blipmq.api.Confirmation;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.PublishResult;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Receives the result of a publish. Only the first result counts. */
 sealed interface PublishWaiter {
@@ -18,6 +19,17 @@ sealed interface PublishWaiter {
 
   /** Reports a refusal as an exception. */
   final class Confirmed extends CompletableFuture<Confirmation> implements PublishWaiter {
+    private final Consumer<BlipException> failures;
+
+    Confirmed() {
+      this(ignored -> {});
+    }
+
+    /** Creates a future that first passes its failure to a callback. */
+    Confirmed(Consumer<BlipException> failures) {
+      this.failures = failures;
+    }
+
     @Override
     public void accepted(Confirmation confirmation) {
       complete(confirmation);
@@ -25,11 +37,14 @@ sealed interface PublishWaiter {
 
     @Override
     public void refused(ErrorCode code, String reason) {
-      completeExceptionally(BlipException.of(code, reason));
+      failed(BlipException.of(code, reason));
     }
 
     @Override
     public void failed(BlipException reason) {
+      if (!isDone()) {
+        failures.accept(reason);
+      }
       completeExceptionally(reason);
     }
   }

@@ -136,7 +136,7 @@ final class RemoteBroker
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new RemoteTopic(clientSession, TopicName.check(name), options);
+    return new RemoteTopic(clientSession, TopicName.check(name), options, mistakes);
   }
 
   @Override

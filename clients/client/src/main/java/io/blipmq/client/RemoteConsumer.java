@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.internal.listener.OwnSettlements;
 import io.blipmq.api.internal.listener.StandardConsumer;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
@@ -150,11 +151,7 @@ final class RemoteConsumer implements StandardConsumer, WorkTracker<Delivery> {
   @Override
   public CompletableFuture<Void> settle(Settlement settlement, String reason) {
     CompletableFuture<Void> answer = send(settlement, reason);
-    if (settlement instanceof Settlement.Retry retry) {
-      listeners.returned(retry.deliveries(), answer);
-    } else if (settlement instanceof Settlement.Reject reject) {
-      listeners.returned(reject.deliveries(), answer);
-    }
+    OwnSettlements.report(listeners, settlement, answer);
     return answer;
   }
 
@@ -314,6 +311,16 @@ final class RemoteConsumer implements StandardConsumer, WorkTracker<Delivery> {
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
+    OwnSettlements.reportAcks(listeners, deliveries);
+    acknowledge(deliveries);
+  }
+
+  @Override
+  public void finish(Delivery delivery) {
+    acknowledge(List.of(delivery));
+  }
+
+  private void acknowledge(Collection<Delivery> deliveries) {
     inbox.acknowledged(deliveries);
     if (resumption != null) {
       resumption.acknowledge(deliveries);

@@ -10,6 +10,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.internal.BatchOffers;
+import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.WaitCheck;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +25,11 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
   private final PublishFrame.Kind atLeastOnce;
   private final PublishFrame.Kind tryAtMostOnce;
   private final PublishFrame.Kind tryAtLeastOnce;
+  private final java.util.function.Consumer<BlipException> warn;
 
-  RemoteTopic(ClientSession clientSession, String name, PublishOptions options) {
+  RemoteTopic(
+      ClientSession clientSession, String name, PublishOptions options, MistakeLog mistakes) {
+    warn = failure -> mistakes.publishFailed(name, String.valueOf(failure.getMessage()));
     this.clientSession = clientSession;
     this.name = name;
     lane = clientSession.publisher().lane(name);
@@ -44,7 +48,11 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
 
   @Override
   public CompletableFuture<Confirmation> publishAsync(Message message) {
-    var confirmed = new PublishWaiter.Confirmed();
+    return publishOne(message, new PublishWaiter.Confirmed(warn));
+  }
+
+  private CompletableFuture<Confirmation> publishOne(
+      Message message, PublishWaiter.Confirmed confirmed) {
     clientSession
         .publisher()
         .publish(
@@ -75,7 +83,7 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
 
   @Override
   public Confirmation publish(Message message) throws InterruptedException {
-    return await(() -> publishAsync(message));
+    return await(() -> publishOne(message, new PublishWaiter.Confirmed()));
   }
 
   @Override
@@ -102,15 +110,19 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
 
   @Override
   public CompletableFuture<Confirmation> publishBatch(List<Message> messages) {
-    return publishUnit(messages.stream().map(Message::forPublishing).toList(), atLeastOnce.terms());
+    return publishUnit(
+        messages.stream().map(Message::forPublishing).toList(),
+        atLeastOnce.terms(),
+        new PublishWaiter.Confirmed(warn));
   }
 
   @Override
   public CompletableFuture<?> offer(List<Message> messages) {
-    return publishUnit(messages, tryAtLeastOnce.terms());
+    return publishUnit(messages, tryAtLeastOnce.terms(), new PublishWaiter.Confirmed());
   }
 
-  private CompletableFuture<Confirmation> publishUnit(List<Message> messages, PublishTerms terms) {
+  private CompletableFuture<Confirmation> publishUnit(
+      List<Message> messages, PublishTerms terms, PublishWaiter.Confirmed confirmed) {
     List<Message> unit = List.copyOf(messages);
     if (unit.isEmpty()) {
       throw new BlipException.InvalidRequest("the batch is empty; publish at least one message");
@@ -122,7 +134,6 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
             "a batch is published as a unit: give all its messages the same QoS and no delay");
       }
     }
-    var confirmed = new PublishWaiter.Confirmed();
     clientSession
         .publisher()
         .publish(lane, unit, new PublishFrame.Kind(terms, qos, true), confirmed);

@@ -1,15 +1,19 @@
 package io.blipmq.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -120,6 +124,35 @@ final class MistakeWarningsIT {
 
     assertThat(literal.receive().text()).isEqualTo("yes");
     assertThat(warnings("not_a_wildcard")).hasSize(2);
+  }
+
+  @Test
+  void theFirstRefusedAsynchronousPublishOfATopicWarns() throws InterruptedException {
+    var one =
+        TopicOptions.defaults().withRetention(new Retention(1, 0, Duration.ZERO), WhenFull.FAIL);
+    for (BlipMQ blip : List.of(embedded, client)) {
+      appender.list.clear();
+      for (String name : List.of("async", "batch", "reply")) {
+        blip.topics().create(name, one);
+        blip.subscribe(name, "g").close();
+        blip.publish(name, "fits");
+        assertThatThrownBy(() -> blip.publish(name, "throws"))
+            .isInstanceOf(BlipException.QueueFull.class);
+      }
+      assertThat(warnings("publish_failed")).isEmpty();
+      Message lost = Message.builder("lost").header(Requester.RESPONSE_TOPIC, "reply").build();
+
+      for (int i = 0; i < 2; i++) {
+        assertThat(blip.topic("async").publishAsync(lost)).failsWithin(LONG);
+        assertThat(blip.topic("batch").publishBatch(List.of(lost))).failsWithin(LONG);
+        assertThat(blip.reply(new Delivery("t", 0, 0, 1, lost), "lost")).failsWithin(LONG);
+      }
+
+      assertThat(warnings("publish_failed"))
+          .extracting(line -> line.split(" ", -1)[1])
+          .containsExactly("topic=async", "topic=batch", "topic=reply");
+      List.of("async", "batch", "reply").forEach(blip.topics()::delete);
+    }
   }
 
   @Test

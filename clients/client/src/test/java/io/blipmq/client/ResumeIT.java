@@ -15,6 +15,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
+import io.blipmq.api.RetryLaterException;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -34,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -264,6 +266,35 @@ final class ResumeIT {
 
     await().atMost(LONG).until(() -> consumer.position().committed() == 4);
     assertThat(seen).containsExactlyInAnyOrder("runs", "fails", "later", "waits", "fails");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void aPostponedKeyIsHandledOnceAndInOrderAfterAnOutage(int calls) throws Exception {
+    var ready = new AtomicBoolean();
+    Consumer consumer = client.subscribe("t", told);
+    consumer.listen(
+        ListenOptions.concurrent(calls),
+        delivery -> {
+          if (delivery.text().equals("first") && !ready.get()) {
+            throw new RetryLaterException(Duration.ofMillis(5));
+          }
+          seen.add(delivery.text());
+        });
+    direct.topic("t").publish(Message.builder("first").key("k").build());
+    direct.topic("t").publish(Message.builder("second").key("k").build());
+    publish("t", "other");
+    await().atMost(LONG).until(() -> seen.contains("other"));
+
+    outage(() -> {
+      direct.topic("t").publish(Message.builder("third").key("k").build());
+      publish("t", "later");
+    });
+    await().atMost(LONG).until(() -> seen.contains("later"));
+    ready.set(true);
+
+    await().atMost(LONG).until(() -> consumer.position().committed() == 5);
+    assertThat(seen).containsExactly("other", "later", "first", "second", "third");
   }
 
   @ParameterizedTest

@@ -99,7 +99,10 @@ public @interface BlipListener {
    */
   boolean removals() default false;
 
-  /** The same as {@link #retained}: a listener without a group always retries in place. */
+  /**
+   * Whether the method gets the retained values first, exactly as with {@link #retained}. With
+   * either attribute, a failed change of a topic is retried before the next.
+   */
   boolean orderedRetries() default false;
 
   /**

@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BrokerThread;
+import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.listener.StandardBroker;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -52,7 +53,7 @@ public final class LocalClient implements StandardBroker {
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new RemoteTopic(session, name, options);
+    return new RemoteTopic(session, name, options, new MistakeLog());
   }
 
   @Override

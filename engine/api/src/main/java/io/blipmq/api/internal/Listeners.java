@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ public final class Listeners<D> {
   public interface Member<D> {
     /** Notes that the program has retried or rejected deliveries, with the broker's answer. */
     void returned(List<D> deliveries, CompletableFuture<Void> answer);
+
+    /** Notes that the program has acknowledged the matching deliveries. */
+    void accepted(Predicate<D> matching);
 
     /**
      * Begins to watch the handler's progress. The result waits for the backlog that closing would
@@ -56,6 +60,16 @@ public final class Listeners<D> {
   /** See {@link Member#returned}. */
   public void returned(List<D> deliveries, CompletableFuture<Void> answer) {
     members.forEach(member -> member.returned(deliveries, answer));
+  }
+
+  /** See {@link Member#accepted}. */
+  public void accepted(Predicate<D> matching) {
+    members.forEach(member -> member.accepted(matching));
+  }
+
+  /** Returns whether no listener runs. */
+  public boolean isEmpty() {
+    return members.isEmpty();
   }
 
   /**

@@ -25,6 +25,11 @@ public final class MistakeLog {
     hint.forName(name).ifPresent(advice -> warn("event=not_a_wildcard", name, "", advice));
   }
 
+  /** Warns of a failed asynchronous publish, whose future the program may never look at. */
+  public void publishFailed(String topic, String reason) {
+    warn("event=publish_failed", topic, "", reason + "; later failures show only in their futures");
+  }
+
   /**
    * Warns, unless that would be a repeat.
    *

@@ -81,6 +81,11 @@ public abstract class Puller<D> {
     return null;
   }
 
+  /** Returns whether {@link #takeDirectly} has a delivery, so that the loop must not wait. */
+  protected boolean hasOwn() {
+    return false;
+  }
+
   /** Runs the loop, or makes the running loop check again. Any thread. */
   public final void pull() {
     if (state.getAndSet(State.MARKED) == State.IDLE) {
@@ -168,7 +173,7 @@ public abstract class Puller<D> {
   private boolean collect() {
     CompletableFuture<D> next = asked;
     if (next != null) {
-      boolean canceled = stopped && next.cancel(false);
+      boolean canceled = (stopped || hasOwn()) && next.cancel(false);
       if (!next.isDone()) {
         return false;
       }

@@ -24,6 +24,21 @@ public interface WorkTracker<D> {
     boolean isWaiting();
   }
 
+  /** How a listener without a group retries, unless its options say otherwise. */
+  record Retries(int max, Duration backoff, Duration maxBackoff) {
+    /** A broker's defaults. */
+    public static final Retries DEFAULT =
+        new Retries(3, Duration.ofMillis(100), Duration.ofSeconds(30));
+  }
+
+  /** Returns the broker's settings for retries, as far as this consumer knows them. */
+  default Retries retries() {
+    return Retries.DEFAULT;
+  }
+
+  /** Acknowledges a delivery whose call has returned, which no listener needs to hear of. */
+  void finish(D delivery);
+
   /**
    * Extends the deadline of each delivery that the application has taken, for at most this long and
    * only while the application is alive. Zero turns that off.

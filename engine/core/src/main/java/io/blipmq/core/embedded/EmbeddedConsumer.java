@@ -13,6 +13,7 @@ import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.internal.listener.OwnSettlements;
 import io.blipmq.api.internal.listener.StandardConsumer;
 import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
@@ -24,6 +25,7 @@ import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
@@ -510,8 +512,18 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
+    OwnSettlements.reportAcks(listeners, deliveries);
+    acknowledge(List.copyOf(deliveries));
+  }
+
+  @Override
+  public void finish(Delivery delivery) {
+    acknowledge(List.of(delivery));
+  }
+
+  private void acknowledge(List<Delivery> deliveries) {
     acknowledged(deliveries);
-    consumer.settle(List.copyOf(deliveries), Disposition.ACCEPT);
+    consumer.settle(deliveries, Disposition.ACCEPT);
   }
 
   @Override
@@ -531,11 +543,7 @@ final class EmbeddedConsumer extends ReceiveQueue
         return CompletableFuture.failedFuture(stop);
       }
       var answer = answerOnceRecorded(new RecordedFuture(missing));
-      if (settlement instanceof Settlement.Retry retry) {
-        listeners.returned(retry.deliveries(), answer);
-      } else if (settlement instanceof Settlement.Reject reject) {
-        listeners.returned(reject.deliveries(), answer);
-      }
+      OwnSettlements.report(listeners, settlement, answer);
       return answer;
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
@@ -562,6 +570,12 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public void listening(Listeners.Member<Delivery> listener, boolean running) {
     listeners.set(listener, running);
+  }
+
+  @Override
+  public Retries retries() {
+    SubscriptionSettings settings = consumer.subscription().settings();
+    return new Retries(settings.maxRetries(), settings.retryBackoff(), settings.retryBackoffMax());
   }
 
   @Override

@@ -96,7 +96,7 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
     if (offset >= 0) {
       return new Confirmation(partition.index(), offset, 1, Durability.MEMORY);
     }
-    Confirmed answer = new Confirmed();
+    Confirmed answer = new Confirmed(false);
     long waitNanos = LogThread.mayWait() ? deadlineNanos : 0;
     topic.publish(partition, publication(List.of(message), waitNanos), answer);
     return answer.await();
@@ -118,7 +118,7 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
 
   @Override
   public CompletableFuture<Confirmation> publishAsync(Message message) {
-    Confirmed answer = new Confirmed();
+    Confirmed answer = new Confirmed(true);
     publish(List.of(message.forPublishing()), deadlineNanos, answer);
     return answer;
   }
@@ -136,11 +136,15 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
     if (messages.size() == 1 && messages.getFirst().isDelayed()) {
       throw notAUnit();
     }
-    return offer(messages);
+    return publishUnit(messages, new Confirmed(true));
   }
 
   @Override
   public CompletableFuture<Confirmation> offer(List<Message> messages) {
+    return publishUnit(messages, new Confirmed(false));
+  }
+
+  private Confirmed publishUnit(List<Message> messages, Confirmed answer) {
     if (messages.isEmpty()) {
       throw new BlipException.InvalidRequest("an empty batch; give at least one message");
     }
@@ -149,7 +153,6 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
         throw notAUnit();
       }
     }
-    Confirmed answer = new Confirmed();
     publish(List.copyOf(messages), deadlineNanos, answer);
     return answer;
   }
@@ -229,6 +232,13 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
 
   /** Fails with an exception if the message is refused. */
   private final class Confirmed extends Answer<Confirmation> {
+    /** Whether the program may never look at this future. */
+    private final boolean warns;
+
+    Confirmed(boolean warns) {
+      this.warns = warns;
+    }
+
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       answer(new Confirmation(partition, firstOffset, count, durability));
@@ -236,7 +246,13 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
 
     @Override
     public void refused(ErrorCode code, String message) {
-      Callbacks.run(() -> completeExceptionally(BlipException.of(code, explain(code, message))));
+      Callbacks.run(() -> {
+        String reason = explain(code, message);
+        if (warns) {
+          broker.mistakes().publishFailed(name, reason);
+        }
+        completeExceptionally(BlipException.of(code, reason));
+      });
     }
   }
 

@@ -9,7 +9,9 @@ import io.blipmq.api.DeliveryListener;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import io.blipmq.api.RetryLaterException;
 import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
 import java.util.List;
@@ -111,6 +113,108 @@ public abstract class HandlerContract extends BrokerContract {
         });
 
     expect("locked", "forced", "closed");
+  }
+
+  private Listening listen(Consumer consumer, String how, DeliveryListener handler) {
+    return switch (how) {
+      case "own" -> consumer.onMessage(handler);
+      case "new" -> consumer.listen(QUIET, handler);
+      default -> consumer.listen(ListenOptions.concurrent(4), handler);
+    };
+  }
+
+  private void publishWithKeys(String... texts) throws InterruptedException {
+    for (String text : texts) {
+      blip.publish("t", Message.builder(text).key(text.substring(0, 1)).build());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"own", "new", "concurrent"})
+  void withoutAGroupOnlyTheKeyWaitsForAPostponedMessage(String how) throws InterruptedException {
+    Consumer orders = blip.subscribe("t");
+    publishWithKeys("a1", "a2", "a3", "b1");
+    listen(
+        orders,
+        how,
+        order -> {
+          if (order.text().equals("a1") && !release.isDone()) {
+            throw new RetryLaterException(Duration.ofMillis(5));
+          }
+          seen.add(order.text());
+        });
+    expect("b1");
+    publishWithKeys("a4", "b2");
+    expect("b1", "b2");
+
+    release.complete(null);
+    publishWithKeys("a5");
+
+    expect("b1", "b2", "a1", "a2", "a3", "a4", "a5");
+    await().atMost(LONG).until(() -> orders.position().committed() == 7);
+  }
+
+  @Test
+  void aListenerThatEndsReturnsItsPostponedKeys() throws InterruptedException {
+    Consumer orders =
+        blip.subscribe("t", SubscribeOptions.unnamed().from(StartPosition.earliest()));
+    publishWithKeys("a1", "a2", "b1");
+    Listening first =
+        orders.onMessage(order -> {
+          if (order.text().equals("a1")) {
+            throw new RetryLaterException(Duration.ofDays(1));
+          }
+          seen.add(order.text());
+        });
+    expect("b1");
+
+    first.close();
+    orders.onMessage(order -> seen.add(order.text()));
+
+    expect("b1", "a1", "a2");
+  }
+
+  @Test
+  void aPostponedMessageExpires() throws InterruptedException {
+    Consumer orders = blip.subscribe("t");
+    orders.onMessage(order -> {
+      if (order.text().equals("brief")) {
+        throw new RetryLaterException(Duration.ofDays(1));
+      }
+      seen.add(order.text());
+    });
+
+    blip.publish("t", Message.builder("brief").key("a").ttlMillis(200).build());
+    publishWithKeys("a2");
+
+    expect("a2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ack,false", "accept,false", "through,false", "commit,false", "ack,true"})
+  void aHandlerThatAcknowledgesAndThenThrowsIsNotCalledAgain(String how, boolean postpones)
+      throws InterruptedException {
+    Consumer orders = blip.subscribe("t");
+    publishWithKeys("a1", "a2");
+    List<Throwable> failures = new CopyOnWriteArrayList<>();
+
+    orders.listen(
+        ListenOptions.inTurn().withFailures((_, thrown) -> failures.add(thrown)),
+        order -> {
+          seen.add(order.text());
+          if (order.offset() == 0) {
+            switch (how) {
+              case "ack" -> orders.ack(order);
+              case "accept" -> orders.settle(new Settlement.Accept(List.of(order))).join();
+              case "through" -> orders.settle(new Settlement.AcceptThrough(order)).join();
+              default -> orders.commit(1).join();
+            }
+            throw postpones ? new RetryLaterException(Duration.ZERO) : new IllegalStateException();
+          }
+        });
+
+    expect("a1", "a2");
+    assertThat(failures).hasSize(postpones ? 0 : 1);
   }
 
   @ParameterizedTest

@@ -23,16 +23,13 @@ import org.jspecify.annotations.Nullable;
  * call, so the broker sees only a slow handler, and later messages cannot overtake. Thread-safe.
  */
 final class OrderedRetries {
-  private static final int DEFAULT_RETRIES = 3;
-  private static final long DEFAULT_BACKOFF_NANOS = 100_000_000;
-  private static final long MAX_BACKOFF_NANOS = 30_000_000_000L;
-
   /** How often a backoff checks whether the consumer has ended. */
   private static final long CHECK_NANOS = 100_000_000;
 
   private final Consumer consumer;
   private final SubscribeOptions options;
   private final @Nullable WorkTracker<Delivery> tracker;
+  private final @Nullable PostponedKeys postponed;
   private final BiConsumer<Delivery, Throwable> failures;
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -40,18 +37,23 @@ final class OrderedRetries {
   OrderedRetries(
       Consumer consumer,
       @Nullable WorkTracker<Delivery> tracker,
+      @Nullable PostponedKeys postponed,
       BiConsumer<Delivery, Throwable> failures,
       CompletableFuture<Void> closing) {
     this.consumer = consumer;
     this.options = consumer.options();
     this.tracker = tracker;
+    this.postponed = postponed;
     this.failures = failures;
     var ignored = closing.thenRun(closed::countDown);
   }
 
   void handle(DeliveryListener listener, RunningCalls.Call call) throws Exception {
     Delivery delivery = call.delivery;
-    int retries = 0;
+    if (postponed != null && postponed.hasExpired(delivery)) {
+      return;
+    }
+    int retries = postponed == null ? 0 : postponed.retries(delivery);
     long delayNanos;
     do {
       Delivery attempt = retries == 0 ? delivery : retried(delivery, retries);
@@ -61,16 +63,21 @@ final class OrderedRetries {
       } catch (LeftUnsettledException | InterruptedException stopped) {
         throw stopped;
       } catch (RetryLaterException later) {
-        // As in a group, only a key or a value makes later messages wait for a postponed one.
-        if (!mayRetry(call) || (delivery.key().isEmpty() && !options.hasRetained())) {
+        delayNanos = TimeUnit.NANOSECONDS.convert(later.delay());
+        if (mayRetry(call) && postponed != null && delivery.key().isPresent()) {
+          postponed.postpone(delivery, retries, delayNanos);
+          call.postponed = true;
+          return;
+        }
+        // Only a retained value waits in place. The broker keeps any other message meanwhile.
+        if (!mayRetry(call) || !options.hasRetained()) {
           throw later;
         }
-        delayNanos = TimeUnit.NANOSECONDS.convert(later.delay());
       } catch (Exception | Error e) {
         if (!mayRetry(call)) {
           throw e;
         }
-        if (retries >= (options.maxRetries() < 0 ? DEFAULT_RETRIES : options.maxRetries())) {
+        if (retries >= (options.maxRetries() < 0 ? ofBroker().max() : options.maxRetries())) {
           call.returned =
               consumer.settle(
                   new Settlement.Reject(List.of(delivery)), UncaughtExceptions.describe(e));
@@ -86,15 +93,22 @@ final class OrderedRetries {
   /** QoS 0 means one attempt, but a copy of the retained values must not miss a change. */
   private boolean mayRetry(RunningCalls.Call call) {
     return !call.isReturned()
+        && !call.accepted
         && (options.hasRetained()
             || call.delivery.message().qos().min(options.qos()) == QoS.AT_LEAST_ONCE);
   }
 
+  private WorkTracker.Retries ofBroker() {
+    return tracker == null ? WorkTracker.Retries.DEFAULT : tracker.retries();
+  }
+
   /** Returns the delay before the next retry, after this many earlier ones. */
   private long backoffNanos(int retries) {
-    long set = TimeUnit.NANOSECONDS.convert(options.retryBackoff());
-    long first = set == 0 ? DEFAULT_BACKOFF_NANOS : Math.min(set, MAX_BACKOFF_NANOS);
-    return Math.min(first << Math.min(retries, 20), MAX_BACKOFF_NANOS);
+    WorkTracker.Retries settings = ofBroker();
+    Duration own = options.retryBackoff();
+    long first = TimeUnit.NANOSECONDS.convert(own.isZero() ? settings.backoff() : own);
+    long max = Math.max(first, TimeUnit.NANOSECONDS.convert(settings.maxBackoff()));
+    return (long) Math.min(Math.scalb((double) first, retries), (double) max);
   }
 
   /** A current value keeps its attempt of 0, which marks it as retained. */

@@ -39,6 +39,12 @@ final class RunningCalls {
     /** The broker's answer if the delivery has been retried or rejected during the call. */
     volatile @Nullable CompletableFuture<Void> returned;
 
+    /** Whether the program has acknowledged the delivery during the call. */
+    volatile boolean accepted;
+
+    /** Whether {@link PostponedKeys} holds the delivery now. Only for the call's thread. */
+    boolean postponed;
+
     private volatile boolean overdue;
 
     /** For how long the timer has seen this call. Only for the timer. */
@@ -98,6 +104,11 @@ final class RunningCalls {
     all()
         .filter(call -> deliveries.stream().anyMatch(call::handles))
         .forEach(call -> call.returned = answer);
+  }
+
+  /** Notes deliveries that the program has acknowledged. */
+  void accepted(Predicate<Delivery> matching) {
+    all().filter(call -> matching.test(call.delivery)).forEach(call -> call.accepted = true);
   }
 
   /**

@@ -64,6 +64,9 @@ final class RunningListener extends Listening {
   /** Null in a group, whose broker retries. */
   private final @Nullable OrderedRetries retries;
 
+  /** Null unless this listener must keep the order of a key itself. */
+  private final @Nullable PostponedKeys postponed;
+
   /** One entry for each close that is waiting. */
   private final List<Patience> closers = new CopyOnWriteArrayList<>();
 
@@ -106,7 +109,13 @@ final class RunningListener extends Listening {
     this.tracker = trackerOf(consumer);
     this.grouped = consumer.options().group().isPresent();
     this.tasks = new ExecutorTasks(executor);
-    this.retries = grouped ? null : new OrderedRetries(consumer, tracker, this::tell, closing);
+    boolean ordersKeys = options.concurrency() == 1 || options.order() != ListenOptions.Order.NONE;
+    this.postponed =
+        tracker != null && !grouped && ordersKeys && !consumer.options().hasRetained()
+            ? new PostponedKeys(consumer, tracker, this::wake)
+            : null;
+    this.retries =
+        grouped ? null : new OrderedRetries(consumer, tracker, postponed, this::tell, closing);
     this.lanes = new ListenerLanes(options, grouped, consumer.options().hasRetained());
     boolean inTurn = options.concurrency() == 1 && options.order() == ListenOptions.Order.NONE;
     if (inTurn && OWN_THREAD.equals(executor)) {
@@ -146,6 +155,10 @@ final class RunningListener extends Listening {
   @SuppressWarnings("unchecked") // a consumer tracks its own deliveries
   private static @Nullable WorkTracker<Delivery> trackerOf(Consumer consumer) {
     return consumer instanceof WorkTracker<?> tracker ? (WorkTracker<Delivery>) tracker : null;
+  }
+
+  private void wake() {
+    intake.pull();
   }
 
   private void declare(Duration limit, int moreCalls) {
@@ -266,6 +279,13 @@ final class RunningListener extends Listening {
     }
 
     @Override
+    public void accepted(Predicate<Delivery> matching) {
+      if (!grouped) {
+        calls.accepted(matching);
+      }
+    }
+
+    @Override
     public BooleanSupplier beginFinishing() {
       var patience = new Patience(calls);
       closers.add(patience);
@@ -301,8 +321,22 @@ final class RunningListener extends Listening {
     }
 
     @Override
-    protected boolean wants() {
+    protected final boolean wants() {
+      return hasRoom() && (postponed == null || !postponed.blocksIntake());
+    }
+
+    boolean hasRoom() {
       return lanes.hasRoom();
+    }
+
+    @Override
+    protected final boolean hasOwn() {
+      return postponed != null && postponed.hasDue();
+    }
+
+    @Override
+    protected @Nullable Delivery takeDirectly() {
+      return postponed == null ? null : postponed.takeDue();
     }
 
     @Override
@@ -368,14 +402,15 @@ final class RunningListener extends Listening {
     }
 
     @Override
-    protected boolean wants() {
+    boolean hasRoom() {
       return true;
     }
 
     @Override
     protected @Nullable Delivery takeDirectly() {
       Thread.interrupted(); // the gap listener may run here
-      return tracker == null ? null : tracker.takeSoon();
+      Delivery due = super.takeDirectly();
+      return due != null || tracker == null ? due : tracker.takeSoon();
     }
 
     @Override
@@ -403,7 +438,7 @@ final class RunningListener extends Listening {
     }
 
     @Override
-    protected boolean wants() {
+    boolean hasRoom() {
       return active.get() == 1;
     }
 
@@ -446,6 +481,10 @@ final class RunningListener extends Listening {
     }
     Throwable reason = failure.get();
     calls.close();
+    List<Delivery> held = postponed == null ? List.of() : postponed.clear();
+    if (!held.isEmpty()) {
+      giveBack(held);
+    }
     try {
       declare(Duration.ZERO, -options.concurrency());
       if (ownsConsumer) {
@@ -620,8 +659,9 @@ final class RunningListener extends Listening {
   }
 
   /** Calls the listener. After a failure that blocks the key, returns the future of the retry. */
-  private @Nullable CompletableFuture<Void> call(Delivery delivery) {
-    if (unsubscribed) {
+  private @Nullable CompletableFuture<Void> call(Delivery taken) {
+    Delivery delivery = postponed == null ? taken : postponed.admit(taken);
+    if (delivery == null || unsubscribed) {
       return null;
     }
     RunningCalls.Call call = calls.begin(delivery);
@@ -637,12 +677,22 @@ final class RunningListener extends Listening {
       }
     } finally {
       calls.end(call);
+      if (postponed != null && !call.postponed) {
+        postponed.finished(delivery);
+      }
+    }
+    if (call.postponed) {
+      return null;
     }
     // A handler that returns at its interrupt has not finished, and a late ack would still count.
     if (thrown != null || call.isReturned()) {
       return fail(call, thrown);
     }
-    consumer.ack(delivery);
+    if (tracker == null) {
+      consumer.ack(delivery);
+    } else {
+      tracker.finish(delivery);
+    }
     handling(delivery, false);
     if (firstValues != null) {
       firstValues.called(delivery, true);

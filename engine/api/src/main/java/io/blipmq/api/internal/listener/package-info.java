@@ -8,6 +8,7 @@
  *                     ▼
  *   StandardConsumer ─┬─▶ RunningListener ─┬─▶ ListenerLanes, ExecutorTasks    where a call runs
  *                     │                    ├─▶ RunningCalls, OrderedRetries    how it ends
+ *                     │                    ├─▶ PostponedKeys, OwnSettlements   what it holds
  *                     │                    └─▶ Drainer, Patience, FirstValues  who waits for it
  *                     └─▶ DeliveryIterator, DeliveryPublisher
  * </pre>

@@ -132,6 +132,11 @@ class RecordingConsumer implements StandardConsumer {
     }
 
     @Override
+    public void finish(Delivery delivery) {
+      ack(delivery);
+    }
+
+    @Override
     public void extendUpTo(Duration limit) {
       this.limit = limit;
     }
