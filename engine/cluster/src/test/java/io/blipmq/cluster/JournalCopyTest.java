@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Copies from a source that does not check its own records, as earlier releases do not. */
+/** Copies from a source that does not check its own records. */
 final class JournalCopyTest {
   private static final String SEGMENT = SegmentDescriptor.name(1);
 

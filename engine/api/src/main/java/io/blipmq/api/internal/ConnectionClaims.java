@@ -13,9 +13,8 @@ public interface ConnectionClaims {
 
   /**
    * Has the broker close any earlier connection with the same token, now and at each reconnect. A
-   * broker may not notice for long that a link has died, and keeps delivering to it. Does nothing
-   * on a broker that does not know the operation. Without this call, a client has a random token,
-   * which does not outlast it.
+   * broker may not notice for long that a link has died, and keeps delivering to it. Without this
+   * call, a client has a random token, which does not outlast it.
    */
   void claim(String token);
 }

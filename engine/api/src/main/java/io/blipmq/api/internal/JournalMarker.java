@@ -8,9 +8,9 @@ import java.util.OptionalLong;
  * The facts that a journal keeps in the names of empty files: two digits for the kind of fact and
  * its version, 18 digits for the value, and {@code .reclaimed}.
  *
- * <p>Every release treats such a name as the marker of a deleted segment whose id is too high to
- * exist. So earlier releases copy and replace these files together with the segments, and never
- * leave one beside another journal. An empty file also cannot be torn, and fits on a full disk.
+ * <p>Such a name counts as the marker of a deleted segment whose id is too high to exist. So these
+ * files are copied and replaced together with the segments, and none is left beside another
+ * journal. An empty file also cannot be torn, and fits on a full disk.
  */
 public enum JournalMarker {
   /** The random number that tells this journal from others. */

@@ -20,7 +20,7 @@ public enum Workload {
   /** The most messages that a consumer takes at once in a workload without batches. */
   private static final int TAKE = 1_024;
 
-  /** The name in earlier releases, which still selects the workload. */
+  /** A short name, which also selects the workload. */
   final String alias;
 
   final int publishers;
