@@ -29,7 +29,8 @@ import javax.security.auth.x500.X500Principal;
  * <p>Nodes speak mutual TLS. Each makes a key of its own, and a certificate for it that has an HMAC
  * of the secret in place of a signature. The handshake proves that a peer holds the certificate's
  * key, so a copied certificate is useless, and the secret is never sent. Names and dates mean
- * nothing in these certificates.
+ * nothing in these certificates. The JDK would check the names for a plain {@code
+ * X509TrustManager}, so this class implements all six methods of the extended one.
  */
 final class SecretProof extends X509ExtendedTrustManager {
   private static final String HMAC = "HmacSHA256";
