@@ -538,6 +538,7 @@ final class EmbeddedConsumer extends ReceiveQueue
       acknowledged(accept.deliveries());
     }
     try {
+      checkNotClosed();
       int missing = consumer.settle(settlement, reason);
       if (missing > 0 && consumer.ended().orElse(null) instanceof BlipException.ShuttingDown stop) {
         return CompletableFuture.failedFuture(stop);
@@ -553,12 +554,19 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public CompletableFuture<Void> extend(Delivery delivery, Duration time) {
     try {
+      checkNotClosed();
       int missing = consumer.settle(List.of(delivery), Disposition.extend(time));
       RecordedFuture answer = new RecordedFuture(needsSettling(delivery) ? missing : 0);
       answer.recorded();
       return answer;
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void checkNotClosed() {
+    if (sourceEnd() instanceof BlipException.Closed closed) {
+      throw new BlipException.Closed(String.valueOf(closed.getMessage()));
     }
   }
 
@@ -632,6 +640,10 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @Override
   public CompletableFuture<Void> seek(StartPosition position) {
+    BlipException reason = sourceEnd();
+    if (reason != null) {
+      return CompletableFuture.failedFuture(reason);
+    }
     lock.lock();
     try {
       sought();

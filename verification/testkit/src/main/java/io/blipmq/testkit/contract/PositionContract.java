@@ -180,6 +180,24 @@ public abstract class PositionContract extends BrokerContract {
   }
 
   @Test
+  void aClosedConsumerChangesNothingInItsGroup() throws InterruptedException {
+    Consumer closed = blip.subscribe("t", "g");
+    blip.publish("t", "kept");
+    Delivery held = next(closed);
+    closed.close();
+
+    for (var call :
+        List.of(
+            closed.seek(StartPosition.latest()),
+            closed.extend(held, LONG),
+            closed.settle(new Settlement.AcceptThrough(held)),
+            closed.settle(new Settlement.Accept(List.of(held))))) {
+      assertThat(cause(call)).isInstanceOf(BlipException.Closed.class);
+    }
+    assertThat(next(blip.subscribe("t", "g")).text()).isEqualTo("kept");
+  }
+
+  @Test
   void positionsOfAClosedConsumerAreRefused() {
     Consumer one = blip.topic("t").subscribe("g");
     one.close();
