@@ -14,7 +14,6 @@ import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.internal.BackupSource;
-import io.blipmq.api.internal.TopicSetting;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -75,7 +74,7 @@ final class AdminTags {
     Map<String, String> settings = in.texts();
     settings.remove("topic");
     for (String name : settings.keySet()) {
-      if (TopicSetting.named(name).isEmpty()) {
+      if (!name.equals(TopicSettings.TIMESTAMPS)) {
         throw new BlipException.InvalidRequest(
             "this broker does not support the setting " + name + "; upgrade it");
       }

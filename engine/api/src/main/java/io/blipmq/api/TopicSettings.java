@@ -1,9 +1,6 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.TopicSetting;
-import java.util.Collections;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +11,12 @@ import org.jspecify.annotations.Nullable;
  * returned by {@link Admin#topicSettings} contains those that differ from their defaults.
  */
 public final class TopicSettings {
+  /** The name in {@link #toMap} of the setting that says who sets creation times. */
+  public static final String TIMESTAMPS = "timestamps";
+
   private static final TopicSettings NONE = new TopicSettings(Map.of());
+  private static final TopicSettings BROKER = new TopicSettings(Map.of(TIMESTAMPS, "broker"));
+  private static final TopicSettings PUBLISHER = new TopicSettings(Map.of(TIMESTAMPS, "publisher"));
 
   private final Map<String, String> values;
 
@@ -34,12 +36,14 @@ public final class TopicSettings {
    * @throws BlipException.InvalidRequest if a value is out of range
    */
   public static TopicSettings of(Map<String, String> values) {
-    TopicSettings read = NONE;
-    for (TopicSetting setting : TopicSetting.ALL) {
-      String value = values.get(setting.name());
-      read = value == null ? read : read.with(setting, value);
-    }
-    return read;
+    return switch (values.get(TIMESTAMPS)) {
+      case null -> NONE;
+      case "broker" -> BROKER;
+      case "publisher" -> PUBLISHER;
+      default ->
+          throw new BlipException.InvalidRequest(
+              TIMESTAMPS + " cannot have that value; use publisher or broker");
+    };
   }
 
   /**
@@ -47,36 +51,19 @@ public final class TopicSettings {
    * the previous message in its partition. This cannot be undone.
    */
   public TopicSettings withBrokerTimestamps() {
-    return with(TopicSetting.TIMESTAMPS, "broker");
+    return BROKER;
   }
 
   /** Returns whether the broker sets the creation times of messages. */
   public boolean brokerTimestamps() {
-    return value(TopicSetting.TIMESTAMPS).equals("broker");
+    return equals(BROKER);
   }
 
   /**
    * Returns these settings with the changes applied. Settings changed to their default are removed.
    */
   public TopicSettings with(TopicSettings changes) {
-    Map<String, String> all = new TreeMap<>(values);
-    all.putAll(changes.values);
-    TopicSetting.ALL.forEach(setting -> all.remove(setting.name(), setting.defaultValue()));
-    return new TopicSettings(all);
-  }
-
-  private TopicSettings with(TopicSetting setting, String value) {
-    if (!setting.takes(value)) {
-      throw new BlipException.InvalidRequest(
-          setting.name() + " cannot have that value; use " + setting.range());
-    }
-    Map<String, String> copy = new TreeMap<>(values);
-    copy.put(setting.name(), value);
-    return new TopicSettings(copy);
-  }
-
-  private String value(TopicSetting setting) {
-    return values.getOrDefault(setting.name(), setting.defaultValue());
+    return (changes.isEmpty() ? this : changes).brokerTimestamps() ? BROKER : NONE;
   }
 
   /** Returns whether this instance contains no settings. */
@@ -86,7 +73,7 @@ public final class TopicSettings {
 
   /** Returns the settings as strings, keyed by their names in the HTTP API. */
   public Map<String, String> toMap() {
-    return Collections.unmodifiableMap(values);
+    return values;
   }
 
   @Override

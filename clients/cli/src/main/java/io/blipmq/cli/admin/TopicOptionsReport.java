@@ -6,7 +6,6 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Units;
 import io.blipmq.api.internal.Plural;
-import io.blipmq.api.internal.TopicSetting;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
@@ -37,11 +36,7 @@ final class TopicOptionsReport {
         .toMap()
         .forEach((name, value) -> {
           text.append(", ").append(name.replace('_', ' ')).append(' ').append(value);
-          if (TopicSetting.named(name).orElseThrow().isNumber()) {
-            line.name(name).value(Long.parseLong(value));
-          } else {
-            line.name(name).value(value);
-          }
+          line.name(name).value(value);
         });
     blipmq.done(line, text.toString());
   }

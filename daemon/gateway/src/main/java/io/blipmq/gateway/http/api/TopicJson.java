@@ -9,7 +9,6 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.WhenFull;
-import io.blipmq.api.internal.TopicSetting;
 import io.blipmq.core.Broker;
 import io.blipmq.core.admin.TopicSummary;
 import io.blipmq.core.delivery.DeadLetters;
@@ -74,15 +73,7 @@ final class TopicJson {
           .forEach(each -> json.beginObject().fields(StatsFields.of(each)).endObject());
       json.endArray().options(options);
     }
-    settings
-        .toMap()
-        .forEach((name, value) -> {
-          if (TopicSetting.named(name).orElseThrow().isNumber()) {
-            json.name(name).value(Long.parseLong(value));
-          } else {
-            json.name(name).value(value);
-          }
-        });
+    settings.toMap().forEach((name, value) -> json.name(name).value(value));
     json.endObject();
   }
 
@@ -180,22 +171,19 @@ final class TopicJson {
                     choice(name, json, OverflowPolicy.values(), OverflowPolicy::text));
         case "default_ttl_ms" ->
             options = options.withDefaultTtl(Duration.ofMillis(Json.number(name, json, 0, MOST)));
+        case TopicSettings.TIMESTAMPS -> settings.put(name, timestamps(json));
         default -> {
-          TopicSetting.named(name).ifPresent(setting -> settings.put(name, value(setting, json)));
-          return settings.containsKey(name);
+          return false;
         }
       }
       return true;
     }
 
-    private static String value(TopicSetting setting, JsonParser json) {
-      if (setting.isNumber()) {
-        return Long.toString(Json.number(setting.name(), json, 0, setting.max()));
-      }
+    private static String timestamps(JsonParser json) {
       if (json.currentToken() != JsonToken.VALUE_STRING) {
-        throw new BlipException.InvalidRequest(setting.name() + " is not " + setting.range());
+        throw new BlipException.InvalidRequest("timestamps is not publisher or broker");
       }
-      return Json.string(setting.name(), json);
+      return Json.string(TopicSettings.TIMESTAMPS, json);
     }
 
     private static Optional<Retention> retention(JsonParser json) {
