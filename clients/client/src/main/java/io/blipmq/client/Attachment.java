@@ -5,6 +5,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
+import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
@@ -178,11 +179,11 @@ final class Attachment {
   /** A consumer that has begun outlasts a full broker for as long as it would an outage. */
   private void refused(Connection to, BlipException reason) {
     if (expectsGroup && !ended && reason instanceof BlipException.SubscriptionNotFound) {
-      LOG.warn(
-          "event=group_recreated topic={} group={} the broker no longer had the group, so its"
-              + " position and backlog are lost; check that the broker has the right journal",
-          pattern,
-          options.group().orElseThrow());
+      Warnings.warn(
+          Attachment.class,
+          "event=group_recreated topic=%s group=%s".formatted(pattern, options.group().orElseThrow())
+              + " the broker no longer had the group, so its position and backlog are lost; check"
+              + " that the broker has the right journal");
       expectsGroup = false;
       attach(to);
       to.flush();

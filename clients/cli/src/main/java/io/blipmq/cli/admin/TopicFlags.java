@@ -4,17 +4,13 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
-import io.blipmq.api.internal.TopicSetting;
 import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.cli.command.Converters;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The flags shared by {@code topics create} and {@code topics alter}. */
 public final class TopicFlags {
@@ -66,33 +62,19 @@ public final class TopicFlags {
               + " block, fail, or default (the broker's policy).")
   private @Nullable Overflow overflow;
 
-  private final Map<String, OptionSpec> settingFlags = new HashMap<>();
-
-  /** Gives the command a flag for each topic setting; picocli calls it. */
-  @Spec(Spec.Target.MIXEE)
-  void addSettingFlags(CommandSpec command) {
-    for (TopicSetting setting : TopicSetting.ALL) {
-      String name = setting.name();
-      var flag = OptionSpec.builder("--" + name.replaceFirst("_ms$", "").replace('_', '-'));
-      flag.description(setting.help()).arity("1");
-      if (name.endsWith("_ms")) {
-        flag.type(Duration.class).paramLabel("DURATION");
-      } else if (name.endsWith("_bytes")) {
-        flag.type(Long.class).paramLabel("SIZE").converters(new Converters.Bytes());
-      } else {
-        flag.type(String.class).paramLabel(setting.isNumber() ? "N" : "WHICH");
-      }
-      OptionSpec option = flag.build();
-      settingFlags.put(name, option);
-      command.addOption(option);
-    }
-  }
+  @Option(
+      names = "--timestamps",
+      paramLabel = "WHICH",
+      description =
+          "Who sets the creation time of messages: publisher (default), or broker, whose times"
+              + " never go back. broker cannot be undone.")
+  private @Nullable String timestamps;
 
   /** Returns the topic settings given on the command line. */
   TopicSettings settings() {
-    Map<String, String> chosen = new HashMap<>();
-    settingFlags.forEach((name, flag) -> put(chosen, name, flag.getValue()));
-    return TopicSettings.of(chosen);
+    return timestamps == null
+        ? TopicSettings.unchanged()
+        : TopicSettings.of(Map.of(TopicSettings.TIMESTAMPS, timestamps));
   }
 
   /** Applies the settings, if there are any. */
