@@ -181,7 +181,8 @@ final class Attachment {
     if (expectsGroup && !ended && reason instanceof BlipException.SubscriptionNotFound) {
       Warnings.warn(
           Attachment.class,
-          "event=group_recreated topic=%s group=%s".formatted(pattern, options.group().orElseThrow())
+          "event=group_recreated topic=%s group=%s"
+                  .formatted(pattern, options.group().orElseThrow())
               + " the broker no longer had the group, so its position and backlog are lost; check"
               + " that the broker has the right journal");
       expectsGroup = false;
