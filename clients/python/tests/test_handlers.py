@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import blipmq
-from blipmq import Reject, RetryLater
+from blipmq import Refused, Reject, RetryLater
 from blipmq._client import path
 from http_proxy import HttpProxy
 from support import PATIENCE, BrokerTest, until
@@ -139,6 +139,20 @@ class HandlersTest(BrokerTest):
         with mock.patch("blipmq._base_consumer.STALL_SECONDS", 3600):
             news.close()
         self.assertEqual([gap.certain for gap in gaps], [False])
+
+    def test_a_consumer_outlasts_errors_of_the_broker_itself(self):
+        proxy, texts = HttpProxy(self), queue.Queue()
+        self.connect(proxy).subscribe(self.name, lambda message: texts.put(message.text), start="earliest")
+        with mock.patch("blipmq._transport.Transport.failure", return_value=Refused(507, "the broker is full")):
+            proxy.rule = lambda line, body: 507
+            proxy.cut()
+            until(lambda: len(proxy.refused) >= 2)
+            proxy.rule = lambda line, body: None
+        self.blip.publish(self.name, "back")
+        self.assertEqual(texts.get(timeout=PATIENCE), "back")
+
+    def test_a_misspelled_option_raises(self):
+        self.assertRaisesRegex(TypeError, "retain", self.blip.subscribe, self.name, self.held, retain=True)
 
     def test_a_request_that_expires_in_the_consumer_is_not_handed_out(self):
         self.client.request("PUT", path("topics", self.name, "groups", "g"), {})
