@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
@@ -16,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Publishers that outrun the reclaiming of history: time passes only while they wait. */
 final class FloodTest {
@@ -106,18 +108,73 @@ final class FloodTest {
     Message quick = Message.builder("q").qos(QoS.AT_MOST_ONCE).build();
     assertThat(at.broker().topic("import").publishAtOnce(quick)).isFalse();
     Answer second = send("import", quick, Publication.DEADLINE_NANOS);
-    send("import", quick, 0);
+    Answer third = send("import", quick, 0);
     awaitAnswers();
     assertThat(second.offset).isEqualTo(first.offset + 1);
-    assertThat(refusals).singleElement().asString().startsWith("QUEUE_FULL: the journal is");
+    assertThat(third.offset).isEqualTo(first.offset + 2);
+    assertThat(refusals).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1})
+  void noDeadlineLetsHistoryRefuseAPublisher(long deadlineNanos) {
+    for (int sent = 0; sent < 6 * LIMIT; sent += 4 * SIZE) {
+      for (int i = 0; i < 4; i++) {
+        send("import/" + i % 2, Message.of("x".repeat(SIZE)), deadlineNanos);
+      }
+      assertThat(awaitAnswers()).isLessThan(Duration.ofSeconds(1));
+      assertThat(refusals).isEmpty();
+      assertThat(at.journal().stats().storedBytes()).isLessThanOrEqualTo(LIMIT);
+    }
   }
 
   @Test
-  void aPublisherWaitsNoLongerThanItsDeadline() {
+  void aScheduledRunWaitsToo() {
     sendUntilOneWaits();
-    send("other", Message.of("x".repeat(5 * SIZE)), 1);
-    at.advance(STEP);
-    assertThat(refusals).singleElement().asString().startsWith("STORAGE_FULL");
+    unanswered++;
+    at.broker()
+        .topic("runs")
+        .publishScheduled(Publication.scheduled(Message.of("x".repeat(5 * SIZE))), new Answer());
+    awaitAnswers();
+    assertThat(refusals).isEmpty();
+  }
+
+  private void sendDelayed(String text) {
+    Message message = Message.builder(text).delayMillis(5_000).build();
+    send("later", message, Publication.DEADLINE_NANOS);
+  }
+
+  @Test
+  void delayedMessagesWaitInTheirOrder() {
+    var reader = at.subscribe("later", SubscribeOptions.group("workers"));
+    sendUntilOneWaits();
+    List<String> texts = List.of("a".repeat(5 * SIZE), "b", "c".repeat(SIZE));
+    texts.forEach(this::sendDelayed);
+    awaitAnswers();
+    assertThat(refusals).isEmpty();
+    at.seconds(7);
+    assertThat(at.poll(reader)).map(BrokerOnDisk.Got::text).isEqualTo(texts);
+    at.broker().checkInvariants();
+  }
+
+  @Test
+  void aStopAnswersAllThatWait() {
+    sendUntilOneWaits();
+    sendDelayed("x".repeat(5 * SIZE));
+    at.broker().abandon();
+    at.pump();
+    assertThat(unanswered).isZero();
+  }
+
+  @Test
+  void aPublisherThatMayNotWaitIsStillRefusedByAFullTopic() {
+    at.subscribe(
+        "small", SubscribeOptions.group("g").withCapacity(1).withOverflow(OverflowPolicy.BLOCK));
+    sendUntilOneWaits();
+    send("small", Message.of("x".repeat(SIZE)), 0);
+    send("small", Message.of("x".repeat(SIZE)), 0);
+    assertThat(awaitAnswers()).isLessThan(Duration.ofSeconds(1));
+    assertThat(refusals).singleElement().asString().startsWith("QUEUE_FULL: topic small");
   }
 
   @Test

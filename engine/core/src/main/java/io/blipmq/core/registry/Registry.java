@@ -480,6 +480,7 @@ public final class Registry {
     // Take the lock, because a consumer that passed the check may be about to attach.
     List<Subscription> all = locked(() -> List.copyOf(subscriptions.all()));
     all.forEach(subscription -> subscription.end(reason));
+    services.logRoom().close();
     return true;
   }
 

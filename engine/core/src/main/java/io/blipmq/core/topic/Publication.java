@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * change.
  *
  * @param atLeast the minimum durability of a QoS 1 confirmation
- * @param deadlineNanos how long it may wait for room; 0 if it may not
+ * @param deadlineNanos how long it may wait for room in its topic; 0 if it may not
  * @param producer the sender's id; 0 if retries need no deduplication
  * @param sequence the producer's increasing number for this publication
  * @param routing how the partition is chosen
@@ -67,8 +67,8 @@ public record Publication(
   }
 
   /**
-   * The message of a schedule. It does not wait for room, and is synced before anybody sees it, so
-   * that a power cut cannot make the schedule publish it again.
+   * The message of a schedule. It does not wait for room in its topic, and is synced before anybody
+   * sees it, so that a power cut cannot make the schedule publish it again.
    */
   public static Publication scheduled(Message message) {
     return new Publication(

@@ -14,6 +14,9 @@ import java.util.Optional;
  * lock.
  */
 final class PublisherQueue {
+  /** How often an overdue publication checks whether it still waits only for the log. */
+  private static final long OVERDUE_NANOS = 100_000_000;
+
   private final Partition partition;
   private final PartitionAppender appender;
   private final EngineServices services;
@@ -37,6 +40,7 @@ final class PublisherQueue {
     private final PublishListener listener;
     private final long cost;
     private final long sinceNanos = services.nanos();
+    private boolean admitted;
     private long outcome;
 
     Waiting(Publication publication, PublishListener listener, long cost) {
@@ -80,13 +84,6 @@ final class PublisherQueue {
     return waitsForLog;
   }
 
-  /** Returns the refusal of a publisher that cannot wait behind those that wait for the log. */
-  static String behindLog(String topic) {
-    return "the journal is freeing space, and earlier publishers of topic "
-        + topic
-        + " wait for it; try again, or allow a longer deadline";
-  }
-
   /** Notes that a publication was refused at the partition's end. Requires the lock. */
   void refused(long endOffset) {
     if (refusedAt != endOffset) {
@@ -125,6 +122,7 @@ final class PublisherQueue {
         break;
       }
       admitted.add(waiting.removeFirst());
+      first.admitted = true;
       first.outcome =
           appender.endWait(first.publication, first.listener, services.nanos() - first.sinceNanos);
       first = waiting.peekFirst();
@@ -134,34 +132,34 @@ final class PublisherQueue {
     return admitted;
   }
 
-  /** At its deadline a publication goes to the log, which may still have room for it. */
   private boolean isHeldForLog(Waiting one) {
-    return !partition.isDeleted()
-        && services.nanos() - one.sinceNanos < one.publication.deadlineNanos()
-        && services.logRoom().holds(partition, one.publication, one.cost);
+    return !partition.isDeleted() && services.logRoom().holds(partition, one.publication, one.cost);
+  }
+
+  /** Removes a publication after its deadline, unless it only waits for the log. */
+  private boolean removeOverdue(Waiting one) {
+    if (one.admitted) {
+      return false;
+    }
+    if (waitsForLog) {
+      services.timers().schedule(one, services.nanos() + OVERDUE_NANOS);
+      return false;
+    }
+    waiting.remove(one);
+    empty = waiting.isEmpty();
+    return true;
   }
 
   private void giveUp(Waiting one) {
-    if (waitsForLog) {
-      admit();
-    }
-    boolean removed =
-        partition.locked(() -> {
-          boolean found = waiting.remove(one);
-          empty = waiting.isEmpty();
-          return found;
-        });
-    if (removed) {
+    if (partition.locked(() -> removeOverdue(one))) {
       services.budget().releaseMessages(one.cost);
       one.listener.refused(
           ErrorCode.QUEUE_FULL,
-          waitsForLog
-              ? behindLog(partition.topic().name())
-              : "topic "
-                  + partition.topic().name()
-                  + " or one of its subscriptions is full and made no room within "
-                  + one.publication.deadlineNanos() / 1_000_000
-                  + " ms; consume more, or raise its capacity");
+          "topic "
+              + partition.topic().name()
+              + " or one of its subscriptions is full and made no room within "
+              + one.publication.deadlineNanos() / 1_000_000
+              + " ms; consume more, or raise its capacity");
       appender.roomMade();
     }
   }
