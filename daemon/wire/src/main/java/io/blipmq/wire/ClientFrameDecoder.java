@@ -134,7 +134,8 @@ public final class ClientFrameDecoder {
         tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running),
         tags.text(TagNames.WORKER).orElse(""),
         tags.bytes(TagNames.CANCELS).isPresent(),
-        bookmark);
+        bookmark,
+        tags.bytes(TagNames.AGES).isPresent());
   }
 
   private static List<ClientFrame.Running> running(byte[] bytes) {

@@ -137,6 +137,7 @@ public final class ClientFrameEncoder {
     tags = options.isForJobs() ? tags.with(TagNames.PRESET, TagNames.JOBS) : tags;
     tags = frame.worker().isEmpty() ? tags : tags.with(TagNames.WORKER, frame.worker());
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
+    tags = frame.hearsAges() ? tags.with(TagNames.AGES, "") : tags;
     tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
     tags = options.hasRetained() ? tags.with(TagNames.RETAINED, "") : tags;
     tags = options.hasRemovals() ? tags.with(TagNames.REMOVALS, "") : tags;

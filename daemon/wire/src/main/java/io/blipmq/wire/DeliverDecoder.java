@@ -23,7 +23,7 @@ public final class DeliverDecoder {
       Fields.need(payload, DeliverDescriptor.MIN_DELIVERY_BYTES);
       long offset = payload.readLong();
       int attempt = payload.readInt();
-      visitor.delivery(offset, attempt, decoder.decode(payload));
+      visitor.delivery(offset, attempt, decoder.decodeDelivered(payload));
     }
     Fields.end(payload);
   }

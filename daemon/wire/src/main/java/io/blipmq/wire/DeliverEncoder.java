@@ -20,8 +20,14 @@ public final class DeliverEncoder {
 
   /** Adds a delivery at a QoS that may be lower than the message's own. */
   public static void append(ByteBuf out, long offset, int attempt, QoS qos, Message message) {
+    append(out, offset, attempt, qos, message, MessageEncoder.NO_AGE);
+  }
+
+  /** Adds a delivery with the time since its receipt, or {@link MessageEncoder#NO_AGE}. */
+  public static void append(
+      ByteBuf out, long offset, int attempt, QoS qos, Message message, long ageMillis) {
     out.writeLong(offset).writeInt(attempt);
-    MessageEncoder.encode(out, message, qos);
+    MessageEncoder.encode(out, message, qos, ageMillis);
   }
 
   /** Completes the frame that begins at {@code start} with its message count and length. */

@@ -22,12 +22,23 @@ final class MessageDecoder {
   private long nowMillis;
 
   Message decode(ByteBuf in) {
+    return decode(in, ALL_FLAGS);
+  }
+
+  /**
+   * Decodes a message from a subscription. If it has a TTL, it gets a time of receipt by this
+   * process's clock; without an age, it counts as just received.
+   */
+  Message decodeDelivered(ByteBuf in) {
+    return decode(in, ALL_FLAGS | MessageDescriptor.AGE);
+  }
+
+  private Message decode(ByteBuf in, int allowed) {
     Fields.need(in, MIN_BYTES);
     int flags = in.readUnsignedByte();
     int length = in.readInt();
-    if ((flags & ~ALL_FLAGS) != 0) {
-      throw MalformedFrameException.payload(
-          "message flags " + flags + "; use at most " + ALL_FLAGS);
+    if ((flags & ~allowed) != 0) {
+      throw MalformedFrameException.payload("message flags " + flags + "; use at most " + allowed);
     }
     String key = null;
     Headers headers = Headers.empty();
@@ -40,6 +51,8 @@ final class MessageDecoder {
       delay = (flags & DELAY) == 0 ? 0 : Fields.readNotNegative(in, "delay");
     }
     long created = (flags & CREATED) == 0 ? now() : Fields.readNotNegative(in, "creation time");
+    long age = (flags & MessageDescriptor.AGE) == 0 ? 0 : Fields.readNotNegative(in, "age");
+    long received = ttl == 0 || allowed == ALL_FLAGS ? 0 : Math.max(1, now() - age);
     Fields.need(in, Integer.toUnsignedLong(length));
     return Message.builder(Payloads.read(in, length))
         .qos((flags & QOS) == 0 ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
@@ -48,10 +61,11 @@ final class MessageDecoder {
         .ttlMillis(ttl)
         .delayMillis(delay)
         .createdMillis(created)
+        .brokerTimes(received, 0)
         .build();
   }
 
-  /** Returns the creation time for messages that have none. Reads the clock once per batch. */
+  /** Returns the current time. Reads the clock once per batch. */
   private long now() {
     if (nowMillis == 0) {
       nowMillis = System.currentTimeMillis();

@@ -14,10 +14,11 @@ package io.blipmq.wire;
  *  [ TTL      u64 milliseconds from receipt                                        ]
  *  [ DELAY    u64 milliseconds from publishing                                     ]
  *  [ CREATED  u64 milliseconds since 1970                                          ]
+ *  [ AGE      u64 milliseconds since the broker received it                        ]
  *  |  payload                                                                     ...
  *  +---------------+---------------+---------------+---------------+---------------+
  *
- *   flags:   1 QoS 1   2 KEY   4 HEADERS   8 TTL   16 DELAY   32 CREATED
+ *   flags:   1 QoS 1   2 KEY   4 HEADERS   8 TTL   16 DELAY   32 CREATED   64 AGE
  * </pre>
  */
 final class MessageDescriptor {
@@ -27,6 +28,10 @@ final class MessageDescriptor {
   static final int TTL = 8;
   static final int DELAY = 16;
   static final int CREATED = 32;
+
+  /** Only in deliveries, to a client that has asked for it. */
+  static final int AGE = 64;
+
   static final int ALL_FLAGS = 63;
 
   /** The flags of a plain message, which the decoder handles on a fast path. */

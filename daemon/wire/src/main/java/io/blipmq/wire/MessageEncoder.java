@@ -15,6 +15,9 @@ import io.netty.buffer.ByteBufUtil;
 
 /** Encodes one message of a PUBLISH or DELIVER batch, without allocating. Stateless. */
 public final class MessageEncoder {
+  /** Stands for an age that is not sent. */
+  public static final long NO_AGE = -1;
+
   private MessageEncoder() {}
 
   /** Returns an upper bound for a message's encoded size. */
@@ -37,6 +40,11 @@ public final class MessageEncoder {
    *     65,535 bytes; the caller must discard the partial output
    */
   public static void encode(ByteBuf out, Message message, QoS qos) {
+    encode(out, message, qos, NO_AGE);
+  }
+
+  /** Also writes the time since the broker received the message, unless it is {@link #NO_AGE}. */
+  static void encode(ByteBuf out, Message message, QoS qos, long ageMillis) {
     String key = message.keyOrNull();
     Headers headers = message.headers();
     int flags =
@@ -45,13 +53,17 @@ public final class MessageEncoder {
             | (headers.size() == 0 ? 0 : HEADERS)
             | (message.ttlMillis() == 0 ? 0 : TTL)
             | (message.delayMillis() == 0 ? 0 : DELAY)
-            | (message.createdMillis() == 0 ? 0 : CREATED);
+            | (message.createdMillis() == 0 ? 0 : CREATED)
+            | (ageMillis == NO_AGE ? 0 : MessageDescriptor.AGE);
     out.writeByte(flags).writeInt(message.size());
     if ((flags & ~USUAL_FLAGS) != 0) {
       writeExtras(out, message, flags);
     }
     if ((flags & CREATED) != 0) {
       out.writeLong(message.createdMillis());
+    }
+    if (ageMillis != NO_AGE) {
+      out.writeLong(ageMillis);
     }
     message.readPayload(out::writeBytes);
   }

@@ -26,12 +26,10 @@ record Incoming(
 
   private static final long NEVER_MILLIS = Duration.ofDays(36_500).toMillis();
 
-  /** The creation time is by another clock, so it must leave a message time to cross. */
+  /** A message that its source has just delivered gets this long to cross. */
   private static final long MIN_LEFT_MILLIS = 1_000;
 
-  /**
-   * The source counts the TTL from a message's arrival, which can be this long after its creation.
-   */
+  /** A message can arrive this long after its TTL has ended at the source. */
   private static final long MAX_TRAVEL_MILLIS = 2_000;
 
   /** A wait of less than a second and a tenth of the TTL leaves a message unchanged. */
@@ -47,9 +45,8 @@ record Incoming(
   }
 
   /**
-   * Returns the deadline of a message that its source has just delivered. For a source in another
-   * process, the creation time stands in for the receipt. The message has not expired there, so a
-   * time that is far too early is ignored.
+   * Returns the deadline of a message that its source has just delivered. The message has not
+   * expired there, so a time of receipt that is far too early is ignored.
    */
   static long deadlineNanos(Message message, long ttlMillis) {
     long left = ttlMillis == 0 ? NEVER_MILLIS : Math.min(ttlMillis, NEVER_MILLIS);

@@ -139,6 +139,9 @@ final class PushSession implements FrameSession {
         frame.bookmark().isPresent()
             ? new ResumableSubscription(id, this, outbound, services.limits())
             : new PushSubscription(id, this, outbound, services.limits());
+    if (frame.hearsAges()) {
+      subscription.sendAges(services.broker());
+    }
     ConsumerState consumer = subscription.open(connection, frame);
     consumer.workerName(frame.worker());
     if (frame.reportsProgress()) {

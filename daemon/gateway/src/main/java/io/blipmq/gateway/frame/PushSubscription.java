@@ -13,6 +13,7 @@ import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.gateway.connection.config.Limits;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.DeliverEncoder;
+import io.blipmq.wire.MessageEncoder;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A subscription of version 2, which writes its messages as DELIVER frames, one for each cursor. On
@@ -45,6 +47,9 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   private final List<ClientFrame.Range> revoked = new ArrayList<>(0);
   private int frameStart;
   private int frameCount;
+
+  /** The broker, if the client wants the ages of messages by its clock. */
+  private @Nullable Broker aging;
 
   /** Whether the client has limited its credit in bytes. */
   boolean countsBytes;
@@ -80,6 +85,11 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
       consumer.skipLaterPartitions();
     }
     return consumer;
+  }
+
+  /** Sends ages from now on, by this broker's clock. */
+  final void sendAges(Broker broker) {
+    aging = broker;
   }
 
   /** Returns the answer to a SUBSCRIBE that carries no deliveries over. */
@@ -171,7 +181,7 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
     }
     int before = out.writerIndex();
     try {
-      DeliverEncoder.append(out, offset, attempt, qos, message);
+      DeliverEncoder.append(out, offset, attempt, qos, message, ageMillis(message));
       frameCount++;
     } catch (BlipException.InvalidRequest e) {
       // The key or a header's name is too long for the protocol, so no native client can get this
@@ -183,6 +193,13 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
       }
     }
     return true;
+  }
+
+  /** Returns the age to send. A client needs it only to know how much of a TTL is left. */
+  final long ageMillis(Message message) {
+    return aging == null || message.ttlMillis() == 0
+        ? MessageEncoder.NO_AGE
+        : Math.max(0, aging.clock().ageMillis(message.receivedMillis()));
   }
 
   private boolean frameIsFull(ByteBuf out, Message message) {

@@ -134,7 +134,7 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
     ByteBuf out = outbound.buffer();
     int before = out.writerIndex();
     try {
-      write(new ServerFrame.Retained(id(), topic, partition, offset, message));
+      write(new ServerFrame.Retained(id(), topic, partition, offset, message, ageMillis(message)));
     } catch (BlipException.InvalidRequest e) {
       out.writerIndex(before);
       gap(Gap.certain("the retained value of " + topic + " is too long for the native protocol"));
