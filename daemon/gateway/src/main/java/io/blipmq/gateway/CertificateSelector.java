@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.CertificateNames;
 import io.blipmq.api.internal.PemFiles;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.NetUtil;

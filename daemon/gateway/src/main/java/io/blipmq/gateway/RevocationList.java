@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.Der;
 import java.math.BigInteger;
 import java.security.PublicKey;
 import java.security.cert.X509CRL;

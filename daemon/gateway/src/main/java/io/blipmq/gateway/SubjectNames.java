@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blipmq.api.internal.CertificateNames;
+import io.blipmq.api.internal.Der;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;

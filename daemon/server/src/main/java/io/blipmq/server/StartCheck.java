@@ -2,6 +2,7 @@ package io.blipmq.server;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.internal.NameConstraints;
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.connectors.bridge.BridgeOptions;
@@ -12,6 +13,7 @@ import io.blipmq.gateway.CannotListenException;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
+import io.blipmq.gateway.TlsConfig;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.journal.tool.Finding;
@@ -19,6 +21,7 @@ import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.server.config.BridgeEntry;
 import io.blipmq.server.config.ServerConfig;
+import io.blipmq.server.config.SettingInForce;
 import io.blipmq.server.config.WebhookEntry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -26,6 +29,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -33,7 +37,8 @@ import java.util.stream.Stream;
 /**
  * Checks the ports, files and journal that a start needs, without serving a client or changing a
  * message. A broker that already runs on this journal or port is only a warning: the check usually
- * comes before its restart.
+ * comes before its restart. For the same reason, it also stops where a start would succeed but lock
+ * out clients that the configuration does not plainly exclude.
  */
 final class StartCheck {
   private final ServerConfig config;
@@ -69,6 +74,7 @@ final class StartCheck {
     } catch (IOException | IllegalArgumentException e) {
       throw StartFailedException.cannotOpen(gateway, e);
     }
+    plainClients();
     for (Listener listener : gateway.listeners()) {
       bind(
           listener.bind(), listener.bind().equals(gateway.address()) ? "server" : "listener", true);
@@ -76,6 +82,21 @@ final class StartCheck {
     if (config.metrics().gateway().isPresent()) {
       bind(config.metrics().gateway().get().address(), "metrics", false);
     }
+  }
+
+  private void plainClients() throws StartFailedException {
+    boolean demandsCertificates = config.gateway().tls().flatMap(TlsConfig::clientCa).isPresent();
+    if (demandsCertificates && !isSet("tls.required")) {
+      throw new StartFailedException(
+          "tls.client_ca locks clients without TLS out of server.port; give any such clients a"
+              + " [[listener]] of their own, and add this line to [tls]: required = true (or set"
+              + " BLIPMQ_TLS_REQUIRED=true)");
+    }
+  }
+
+  private boolean isSet(String key) {
+    return config.settings().stream()
+        .anyMatch(one -> one.key().equals(key) && one.source() != SettingInForce.Source.DEFAULT);
   }
 
   private void bind(InetSocketAddress address, String table, boolean mustBeFree)
@@ -98,13 +119,16 @@ final class StartCheck {
       return;
     }
     ClusterConfig cluster = config.cluster().get();
-    ClusterLibraries.load();
     files(
         "cluster.tls_ca",
         cluster
             .tls()
             .map(tls ->
                 new TlsOptions(Optional.of(tls.authority()), Optional.empty(), Optional.empty())));
+    if (cluster.tls().isPresent()) {
+      ownNames(cluster.tls().get());
+    }
+    ClusterLibraries.load();
     for (var member : cluster.members()) {
       if (member.node().equals(cluster.node())) {
         URI own = URI.create("raft://" + member.address());
@@ -120,6 +144,15 @@ final class StartCheck {
           bind(address, "cluster", true);
         }
       }
+    }
+  }
+
+  private static void ownNames(ClusterConfig.Tls files) throws StartFailedException {
+    try {
+      NameConstraints.check(
+          PemFiles.certificates(files.certificate()), PemFiles.certificates(files.authority()));
+    } catch (IOException | CertificateException e) {
+      throw new StartFailedException("cluster.tls_ca: " + e.getMessage(), e);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.blipmq.server;
 
+import io.blipmq.api.internal.CertificateNames;
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.internal.ShellCommand;
-import io.blipmq.gateway.CertificateNames;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.blipmq.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.blipmq.server.config.ServerConfig;
 import java.net.InetAddress;
@@ -63,6 +64,21 @@ final class StartCheckIT {
       })
   void failsForWhatTheConfigurationRefersTo(String settings, String message) throws Exception {
     bothFail(config(settings.split(" ", -1)), message);
+  }
+
+  @Test
+  void namesTheLineThatConfirmsTheLockoutOfPlainClients() throws Exception {
+    var openssl = new OpenSsl(folder);
+    assumeThat(openssl.isInstalled()).as("openssl is installed").isTrue();
+    openssl.issue("server", OpenSsl.EC, "");
+    String certificate = "tls.certificates=" + folder.resolve("server.pem");
+    String key = "tls.keys=" + folder.resolve("server.key");
+    String authority = "tls.client_ca=" + folder.resolve("server.pem");
+    assertThatThrownBy(() -> StartCheck.run(config(certificate, key, authority)))
+        .isInstanceOf(StartFailedException.class)
+        .hasMessageContaining("add this line to [tls]: required = true");
+    assertThat(StartCheck.run(config(certificate, key, authority, "tls.required=true"))).isEmpty();
+    assertThat(StartCheck.run(config(certificate, key))).isEmpty();
   }
 
   @Test

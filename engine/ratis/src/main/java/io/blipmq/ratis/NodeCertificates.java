@@ -1,6 +1,8 @@
 package io.blipmq.ratis;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.NameConstraints;
+import io.blipmq.api.internal.NodeTrust;
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.ClusterConfig;
@@ -11,7 +13,6 @@ import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
-import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
 
 /**
  * This node's certificate and the nodes' authority. Ratis builds its TLS contexts once, so renewed
@@ -22,13 +23,13 @@ final class NodeCertificates {
 
   private final ClusterConfig.Tls files;
   private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
-  private final AdvancedTlsX509TrustManager trust;
+  private final NodeTrust trust;
   private List<List<X509Certificate>> loaded = List.of();
   private int failures;
 
-  private NodeCertificates(ClusterConfig.Tls files) throws GeneralSecurityException {
+  private NodeCertificates(ClusterConfig.Tls files) throws IOException, GeneralSecurityException {
     this.files = files;
-    trust = AdvancedTlsX509TrustManager.newBuilder().build();
+    trust = new NodeTrust(PemFiles.certificates(files.authority()));
   }
 
   /**
@@ -77,7 +78,8 @@ final class NodeCertificates {
       return false;
     }
     PemFiles.Identity own = PemFiles.identity(files.certificate(), files.key());
-    trust.updateTrustCredentials(authorities.toArray(X509Certificate[]::new));
+    NameConstraints.check(own.chain(), authorities);
+    trust.renew(authorities);
     keys.updateIdentityCredentials(own.chain().toArray(X509Certificate[]::new), own.key());
     loaded = now;
     return true;

@@ -2,8 +2,8 @@ package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.internal.CertificateNames;
 import io.blipmq.api.internal.PemFiles;
-import io.blipmq.gateway.CertificateNames;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,4 +1,4 @@
-package io.blipmq.gateway;
+package io.blipmq.api.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -80,7 +80,7 @@ public final class CertificateNames {
   }
 
   /** Returns the common names, the last one first. A value that is not text is an empty string. */
-  static List<String> commonNames(X500Principal subject) {
+  public static List<String> commonNames(X500Principal subject) {
     return values(subject, "CN");
   }
 
@@ -92,8 +92,8 @@ public final class CertificateNames {
         .toList();
   }
 
-  /** Returns the subject in the notation of RFC 2253; see {@link SubjectNames}. */
-  static String subject(X500Principal subject) {
+  /** Returns the subject in the notation of RFC 2253. */
+  public static String subject(X500Principal subject) {
     return attributes(subject).stream()
         .map(one ->
             one.keyword()
@@ -104,7 +104,7 @@ public final class CertificateNames {
   }
 
   /** Returns whether the JDK has replaced bytes of the subject that it could not decode. */
-  static boolean isGarbled(X500Principal subject) {
+  public static boolean isGarbled(X500Principal subject) {
     return subject.getName(X500Principal.RFC2253, KEYWORDS).indexOf('\uFFFD') >= 0;
   }
 
@@ -125,12 +125,12 @@ public final class CertificateNames {
         .toList();
   }
 
-  static String escaped(String value) {
+  public static String escaped(String value) {
     return escaped(value.getBytes(UTF_8));
   }
 
   /** Returns a value in UTF-8 as OpenSSL writes it in a subject. */
-  static String escaped(byte[] bytes) {
+  public static String escaped(byte[] bytes) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < bytes.length; i++) {
       char next = (char) Byte.toUnsignedInt(bytes[i]);

@@ -1,4 +1,4 @@
-package io.blipmq.gateway;
+package io.blipmq.api.internal;
 
 import java.nio.ByteBuffer;
 import java.security.cert.X509Extension;
@@ -12,17 +12,17 @@ import java.util.Optional;
  *
  * <p>Methods throw {@link IllegalArgumentException} for bytes that are not well formed.
  */
-record Der(int tag, ByteBuffer content) {
+public record Der(int tag, ByteBuffer content) {
   private static final int TAG_NUMBER = 0x1F;
   private static final int LONG_LENGTH = 0x80;
   private static final int MAX_LENGTH_BYTES = 3;
 
-  static Der of(byte[] encoded) {
+  public static Der of(byte[] encoded) {
     return read(ByteBuffer.wrap(encoded));
   }
 
   /** Returns the value of an extension, without the string that wraps it. */
-  static Optional<Der> extension(X509Extension owner, String oid) {
+  public static Optional<Der> extension(X509Extension owner, String oid) {
     return Optional.ofNullable(owner.getExtensionValue(oid)).map(bytes -> of(of(bytes).bytes()));
   }
 
@@ -49,14 +49,14 @@ record Der(int tag, ByteBuffer content) {
     }
   }
 
-  byte[] bytes() {
+  public byte[] bytes() {
     byte[] bytes = new byte[content.remaining()];
     content.duplicate().get(bytes);
     return bytes;
   }
 
   /** Returns the values that this one consists of. */
-  List<Der> parts() {
+  public List<Der> parts() {
     List<Der> parts = new ArrayList<>();
     for (ByteBuffer in = content.duplicate(); in.hasRemaining(); ) {
       parts.add(read(in));
@@ -65,12 +65,12 @@ record Der(int tag, ByteBuffer content) {
   }
 
   /** Returns the part that ASN.1 writes as {@code [number]}. */
-  Optional<Der> field(int number) {
+  public Optional<Der> field(int number) {
     return parts().stream().filter(part -> (part.tag & TAG_NUMBER) == number).findFirst();
   }
 
   /** Returns whether the boolean part {@code [number]} is true. */
-  boolean flag(int number) {
+  public boolean flag(int number) {
     return field(number).map(Der::bytes).filter(one -> one.length > 0 && one[0] != 0).isPresent();
   }
 }
