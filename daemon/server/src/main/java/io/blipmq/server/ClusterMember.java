@@ -6,6 +6,7 @@ import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterNode;
 import io.blipmq.cluster.ClusterSecret;
 import io.blipmq.cluster.Member;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.NodeGateway;
 import io.blipmq.gateway.NodeSecret;
@@ -16,7 +17,7 @@ import io.blipmq.server.metrics.ClusterView;
 import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.ClusterRequests;
-import io.blipmq.server.operations.Keys;
+import io.blipmq.server.operations.FollowedKeys;
 import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
@@ -46,6 +47,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
 
   private final ClusterConfig config;
   private final StatusPages pages;
+  private final FollowedKeys followed;
   private final NodeGateway ports;
   private final RunningBroker.Context process;
   private volatile @Nullable ClusterNode node;
@@ -59,7 +61,8 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       throws StartFailedException {
     this.config = cluster;
     this.pages = pages;
-    this.ports = listen(config, users);
+    this.followed = new FollowedKeys(config.keys(), users);
+    this.ports = listen(config);
     RunningBroker.GatewayOpener opener =
         (same, broker, keys, more) -> ports.lead(broker, keys, more);
     this.process =
@@ -67,7 +70,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
             config, pages, statusPort, opener, users, Optional.of(this), false);
   }
 
-  private NodeGateway listen(ServerConfig server, PasswordUsers users) throws StartFailedException {
+  private NodeGateway listen(ServerConfig server) throws StartFailedException {
     Optional<TlsConfig> tls =
         config
             .tls()
@@ -77,8 +80,8 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     try {
       return NodeGateway.open(
           server.gateway(),
-          new Keys(server.keys(), users),
-          List.of(new ClusterRequests(Optional.of(this)).show()),
+          followed.authenticator(),
+          List.of(new ClusterRequests(Optional.of(this)).show(followed)),
           new NodeGateway.Cluster(
               config.node(),
               this::leaderAddress,
@@ -166,6 +169,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   @Override
   public ClusterNode.Life begin(MessageLog log, Journal local) {
     pages.following(Optional.of(local));
+    followed.begin();
     try {
       RunningBroker life =
           RunningBroker.begin(
@@ -181,6 +185,16 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
           ? reason
           : new BlipException.Closed(String.valueOf(e.getMessage()));
     }
+  }
+
+  @Override
+  public void read(LogRecord record) {
+    followed.read(record);
+  }
+
+  @Override
+  public void journalRead() {
+    followed.journalRead();
   }
 
   @Override

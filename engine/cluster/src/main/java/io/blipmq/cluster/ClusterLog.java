@@ -46,6 +46,9 @@ final class ClusterLog implements MessageLog {
     /** Reports, on the engine's thread, that the journal has been read and accepts entries. */
     void replayed(ClusterLog log, LogPosition stored);
 
+    /** Reports each record that the engine reads before it leads, on the engine's thread. */
+    default void read(LogRecord record) {}
+
     /**
      * Reports that the engine now leads. Called on its thread, before {@link #replay} returns.
      *
@@ -119,6 +122,7 @@ final class ClusterLog implements MessageLog {
             .records()
             .forEach(record -> {
               format.read(record);
+              owner.read(record);
               reader.read(record, 0);
             });
         counters.replayed.incrementAndGet();
@@ -142,6 +146,7 @@ final class ClusterLog implements MessageLog {
 
   private void replayed(LogRecord record) {
     format.read(record);
+    owner.read(record);
     counters.replayed.incrementAndGet();
   }
 

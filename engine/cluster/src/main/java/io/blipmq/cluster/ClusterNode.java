@@ -5,6 +5,7 @@ import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Standing.Role;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
@@ -108,6 +109,12 @@ public final class ClusterNode implements AutoCloseable {
      * @throws BlipException if the engine fails to open, or ends before it leads
      */
     Life begin(MessageLog log, Journal local);
+
+    /** Shows each record that the engine of {@link #begin} reads, on the node's thread. */
+    default void read(LogRecord record) {}
+
+    /** Reports that {@link #read} has had the whole local journal. New records follow. */
+    default void journalRead() {}
 
     /** Accepts a relayed connection, as {@link Replicator#onRelay} describes. Any thread. */
     default boolean relayed(SocketChannel socket) {
@@ -331,7 +338,13 @@ public final class ClusterNode implements AutoCloseable {
   /** Receives the events of an engine's log, on the node's thread. */
   private final class Engine implements ClusterLog.Owner {
     @Override
+    public void read(LogRecord record) {
+      lives.read(record);
+    }
+
+    @Override
     public void replayed(ClusterLog next, LogPosition stored) {
+      lives.journalRead();
       LocalStore store = next.local();
       if (copier.isUnread()) {
         admission.admit(store);

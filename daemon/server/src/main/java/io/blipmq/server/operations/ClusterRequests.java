@@ -51,15 +51,20 @@ public record ClusterRequests(Optional<Cluster> cluster) {
   /** Returns the routes of a node that has a broker. */
   List<Route> routes() {
     return List.of(
-        show(),
+        get(PATH, watching(this::show)),
         with(HttpMethod.POST, PATH + "/leader", managing(this::moveLeader)),
         with(HttpMethod.POST, NODES, managing(this::add)),
         without(HttpMethod.DELETE, NODES + "/{node}", managing(this::remove)));
   }
 
-  /** Returns the status route, which every node answers itself. */
-  public Route show() {
-    return get(PATH, watching(this::show));
+  /** Returns the status route of a node that has no broker, which it answers itself. */
+  public Route show(FollowedKeys keys) {
+    return get(
+        PATH,
+        exchange -> {
+          keys.refuseIfUnknown();
+          watching(this::show).handle(exchange);
+        });
   }
 
   private void show(Exchange exchange) {
