@@ -19,6 +19,8 @@ final class HouseholdDevice implements AutoCloseable {
   private static final byte[] NO_PROPERTIES = {0};
   private static final byte[] PACKET_ID = {0, 1};
 
+  final boolean sessionPresent;
+
   private final Socket socket;
   private final DataInputStream in;
 
@@ -33,7 +35,9 @@ final class HouseholdDevice implements AutoCloseable {
             .putInt(expirySeconds)
             .array();
     send(0x10, text("MQTT"), header, text(id), NO_PROPERTIES, text("gone/" + id), text("offline"));
-    assertThat(expect(0x20)[1]).as("CONNACK of " + id).isZero();
+    byte[] connack = expect(0x20);
+    assertThat(connack[1]).as("CONNACK of " + id).isZero();
+    sessionPresent = connack[0] == 1;
   }
 
   void subscribe(String filter, int qos) throws IOException {

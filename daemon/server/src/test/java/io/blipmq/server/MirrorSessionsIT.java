@@ -37,8 +37,13 @@ final class MirrorSessionsIT {
     return BlipServer.start(ServerConfig.load(file, Map.of(), options));
   }
 
-  /** Returns the list of sessions after a restart, before which some commands were waiting. */
-  private String sessionsAfterRestart(String filter, int commands) throws Exception {
+  @FunctionalInterface
+  private interface Check {
+    void run(BlipServer edge) throws Exception;
+  }
+
+  /** Runs a check after a restart, before which some commands were waiting. */
+  private void afterRestart(String filter, int commands, Check check) throws Exception {
     try (BlipServer source = start(Optional.empty(), "source")) {
       try (BlipServer edge = startEdge(source.port())) {
         try (var device = new HouseholdDevice(edge.port(), "till", HouseholdDevice.FOREVER)) {
@@ -50,19 +55,35 @@ final class MirrorSessionsIT {
         }
       }
       try (BlipServer edge = startEdge(source.port())) {
-        return new ApiClient(edge.port(), "").get("sessions").toString();
+        check.run(edge);
       }
     }
   }
 
+  private static String sessions(BlipServer edge) throws Exception {
+    return new ApiClient(edge.port(), "").get("sessions").toString();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"commands", "$share/tills/commands"})
-  void staysWhileConfirmedLocalMessagesWaitForIt(String filter) throws Exception {
-    assertThat(sessionsAfterRestart(filter, 2)).contains("\"till\"");
+  void keepsItsLocalMessagesButIsReportedAsGoneOnce(String filter) throws Exception {
+    afterRestart(
+        filter,
+        2,
+        edge -> {
+          assertThat(sessions(edge)).contains("\"till\"");
+          try (var device = new HouseholdDevice(edge.port(), "till", HouseholdDevice.FOREVER)) {
+            assertThat(device.sessionPresent).isFalse();
+            device.receive(2);
+          }
+          try (var device = new HouseholdDevice(edge.port(), "till", HouseholdDevice.FOREVER)) {
+            assertThat(device.sessionPresent).isTrue();
+          }
+        });
   }
 
   @Test
   void endsOtherwise() throws Exception {
-    assertThat(sessionsAfterRestart("commands", 0)).doesNotContain("\"till\"");
+    afterRestart("commands", 0, edge -> assertThat(sessions(edge)).doesNotContain("\"till\""));
   }
 }

@@ -50,6 +50,12 @@ final class Session {
    */
   boolean keepsQos0Backlog;
 
+  /**
+   * Whether it may have missed messages of a mirror, but stays for the sake of its local ones. Its
+   * client is told that the session is gone, and still gets those.
+   */
+  boolean hasGap;
+
   /** The expiry timer; null while the session is connected, or if it never expires. */
   @Nullable Timeout expiry;
 

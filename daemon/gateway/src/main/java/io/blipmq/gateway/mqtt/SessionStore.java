@@ -79,6 +79,12 @@ final class SessionStore {
     sessions.remove(id, stored);
   }
 
+  /** Forgets the client's QoS 2 publishes, because it will use their identifiers again. */
+  void clearIncoming(Session session) {
+    session.incoming.keySet().forEach(packetId -> forget(incoming, session.clientId, packetId));
+    session.incoming.clear();
+  }
+
   private static void forget(Table table, String clientId, int packetId) {
     table.remove(TableKeys.of(clientId, packetId), Table.NOBODY);
   }

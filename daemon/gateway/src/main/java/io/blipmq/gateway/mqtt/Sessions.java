@@ -107,7 +107,8 @@ final class Sessions {
     }
     // This comes last, because only now is it known which groups have other members.
     for (SessionStore.Found found : all) {
-      if (readsMirror(found.session()) && !awaitsLocalMessages(found.session())) {
+      found.session().hasGap = readsMirror(found.session());
+      if (found.session().hasGap && !awaitsLocalMessages(found.session())) {
         endAfterMirrorStart(found.session());
       } else {
         suspend(found.session());
