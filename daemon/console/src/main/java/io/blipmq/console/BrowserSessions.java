@@ -3,6 +3,7 @@ package io.blipmq.console;
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Secret;
 import io.blipmq.gateway.connection.auth.TokenSecret;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -102,6 +103,11 @@ final class BrowserSessions implements Authenticator {
   @Override
   public Optional<String> keyDigest(String name) {
     return keys.keyDigest(name);
+  }
+
+  @Override
+  public List<Secret> secrets(String name) {
+    return keys.secrets(name);
   }
 
   @Override

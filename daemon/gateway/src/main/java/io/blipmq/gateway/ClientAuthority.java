@@ -5,6 +5,7 @@ import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
+import io.blipmq.gateway.connection.Origin;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
@@ -190,7 +191,13 @@ final class ClientAuthority implements X509TrustManager {
     } finally {
       channel.closeFuture().addListener(closed -> admitted.remove(channel));
     }
+    Origin.of(channel).verified(seen.trust().describe(verified.path()));
     return verified.name();
+  }
+
+  /** Returns the version of the files that is in force. */
+  ClientTrust trust() {
+    return loaded.trust();
   }
 
   @Override

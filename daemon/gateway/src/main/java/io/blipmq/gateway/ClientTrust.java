@@ -1,6 +1,9 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.CertificateNames;
+import io.blipmq.api.internal.NameConstraints;
 import io.blipmq.api.internal.PemFiles;
+import io.blipmq.gateway.connection.auth.CertificatePath;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -17,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -33,14 +37,17 @@ import javax.security.auth.x500.X500Principal;
  * @param authorities all certificates of the authority's file
  * @param roots those that no other one has issued. The rest are intermediates, which can be revoked
  *     and expire.
+ * @param rootExpiries when each root expires, by its {@linkplain CertificatePath#authorityId id}
  * @param usages the JDK's check that a certificate is meant for a TLS client
  */
 record ClientTrust(
     ClientCertificates files,
     List<X509Certificate> authorities,
     Set<TrustAnchor> roots,
+    Map<String, Instant> rootExpiries,
     X509TrustManager usages,
-    Optional<RevocationLists> revocations) {
+    Optional<RevocationLists> revocations)
+    implements CertificatePath.Trust {
   private static final int MAX_NAME_CHARS = 1_024;
   private static final int SIGNS_CERTIFICATES = 5;
   private static final String BASIC_CONSTRAINTS = "2.5.29.19";
@@ -77,8 +84,16 @@ record ClientTrust(
               .collect(Collectors.toUnmodifiableSet());
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
       factory.init(new CertPathTrustManagerParameters(parameters(roots, new X509CertSelector())));
+      Map<String, Instant> expiries =
+          roots.stream()
+              .map(TrustAnchor::getTrustedCert)
+              .collect(
+                  Collectors.toUnmodifiableMap(
+                      ClientTrust::id,
+                      one -> one.getNotAfter().toInstant(),
+                      (one, other) -> one.isAfter(other) ? one : other));
       return new ClientTrust(
-          files, all, roots, (X509TrustManager) factory.getTrustManagers()[0], lists);
+          files, all, roots, expiries, (X509TrustManager) factory.getTrustManagers()[0], lists);
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException("client_ca: " + e.getMessage(), e);
     }
@@ -112,6 +127,7 @@ record ClientTrust(
           files,
           authorities,
           roots,
+          rootExpiries,
           usages,
           Optional.of(revocations.map(read::after).orElse(read)));
     } catch (IOException e) {
@@ -218,6 +234,37 @@ record ClientTrust(
     if (revocations.isPresent()) {
       revocations.get().check(path);
     }
+  }
+
+  /** Returns the parts of a verified path by which later versions of the files can judge it. */
+  CertificatePath describe(List<X509Certificate> path) {
+    long expiresMillis = path.getFirst().getNotAfter().toInstant().toEpochMilli();
+    List<CertificatePath.Link> links = new ArrayList<>();
+    for (int i = 0; i + 1 < path.size(); i++) {
+      X509Certificate one = path.get(i);
+      links.add(new CertificatePath.Link(id(path.get(i + 1)), one.getSerialNumber()));
+      if (i > 0 && !authorities.contains(one)) {
+        expiresMillis = Math.min(expiresMillis, one.getNotAfter().toInstant().toEpochMilli());
+      }
+    }
+    return new CertificatePath(expiresMillis, List.copyOf(links));
+  }
+
+  private static String id(X509Certificate authority) {
+    return CertificatePath.authorityId(
+        authority.getSubjectX500Principal(), authority.getPublicKey());
+  }
+
+  @Override
+  public boolean hasRoot(CertificatePath path) {
+    Instant now = Instant.now();
+    return path.links().stream()
+        .anyMatch(link -> !now.isAfter(rootExpiries.getOrDefault(link.issuer(), Instant.MIN)));
+  }
+
+  @Override
+  public boolean revokes(CertificatePath path) {
+    return revocations.isPresent() && path.links().stream().anyMatch(revocations.get()::revokes);
   }
 
   private List<X509Certificate> path(List<X509Certificate> sent) throws CertificateException {

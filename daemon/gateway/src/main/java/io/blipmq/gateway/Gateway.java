@@ -242,7 +242,6 @@ public final class Gateway implements AutoCloseable {
             connections,
             config.serverName(),
             new AtomicBoolean());
-    protocols.open(services);
     return new Gateway(config, protocols, transport, services);
   }
 
@@ -272,6 +271,8 @@ public final class Gateway implements AutoCloseable {
   private void openEntrances(Function<Listener, List<Protocol>> spoken, ListenerTls front)
       throws IOException {
     tls = ListenerTls.open(config, protocols, front);
+    connections.trust(tls);
+    protocols.open(services);
     expiry.watch(tls::expiries);
     expiry.watchReloads(tls::problems);
     for (Listener listener : config.listeners()) {

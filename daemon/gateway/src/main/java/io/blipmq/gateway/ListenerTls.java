@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import io.blipmq.api.internal.Supervisor;
+import io.blipmq.gateway.connection.auth.CertificatePath;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param own for the other listeners. Each authority has its own TLS context, so that a session
  *     cannot be resumed under another one.
  */
-record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
+record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own)
+    implements CertificatePath.Trust {
   static final ListenerTls NONE = new ListenerTls(null, Map.of());
 
   /**
@@ -81,6 +83,20 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
                   });
       var ignored = loop.scheduleWithFixedDelay(refresh, 1, 1, TimeUnit.SECONDS);
     }
+  }
+
+  @Override
+  public boolean hasRoot(CertificatePath path) {
+    return trusts().anyMatch(one -> one.hasRoot(path));
+  }
+
+  @Override
+  public boolean revokes(CertificatePath path) {
+    return trusts().anyMatch(one -> one.revokes(path));
+  }
+
+  private Stream<ClientTrust> trusts() {
+    return all().flatMap(tls -> tls.authority().stream()).map(ClientAuthority::trust);
   }
 
   List<CertificateExpiry> expiries() {

@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.auth.CertificatePath;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
@@ -114,6 +115,13 @@ record RevocationLists(
         .map(old ->
             "client_crl: %s: the list of %s is older than that of %s, which stays in force"
                 .formatted(file, old.issuer().getName(), old.issued()));
+  }
+
+  boolean revokes(CertificatePath.Link link) {
+    return all()
+        .filter(list -> list.revokes(link.serial()))
+        .anyMatch(
+            list -> CertificatePath.authorityId(list.issuer(), list.key()).equals(link.issuer()));
   }
 
   int count() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.testkit.daemon.Ports;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +36,8 @@ final class CertificateTrustSystemTest {
   private static final String KEY = "the-operator's-key";
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final List<String> LISTENERS =
-      List.of("revoking", "expiring", "removing", "failing", "parts", "limited", "names");
+      List.of(
+          "revoking", "expiring", "removing", "failing", "parts", "limited", "names", "delaying");
   private static final Map<String, Integer> PORTS = new HashMap<>();
 
   @TempDir static Path folder;
@@ -106,7 +109,13 @@ final class CertificateTrustSystemTest {
   }
 
   private static String get(int port, String path) throws Exception {
-    var connection = URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
+    return send("GET", port, path);
+  }
+
+  private static String send(String method, int port, String path) throws Exception {
+    var connection =
+        (HttpURLConnection) URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
+    connection.setRequestMethod(method);
     connection.setRequestProperty("Authorization", "Bearer " + KEY);
     try (var in = connection.getInputStream()) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
@@ -164,6 +173,43 @@ final class CertificateTrustSystemTest {
     awaitHealth(true, "revoking.crl: the list of CN=root is older");
     files.join("revoking.crl", "today.crl");
     awaitHealth(false, "revoking.crl");
+  }
+
+  @Test
+  void aDelayedWillEndsWithItsCertificateOrItsAuthority() throws Exception {
+    files.device("sold");
+    files.authority("retired", "");
+    files.device("orphan", "retired", EC, "CN=orphan");
+    files.revoke("retired.crl", "retired", "");
+    files.join("delaying.ca", "root.pem", "retired.pem");
+    files.join("delaying.crl", "yesterday.crl", "retired.crl");
+    List<String> clients = new ArrayList<>();
+    for (String name : List.of("sold", "orphan", "good")) {
+      for (String node : nodes) {
+        clients.add("late-" + name + "-" + node);
+        try (TlsPeer device = peer(node, "delaying", name)) {
+          assertThat(device.connectWithDelayedWill(clients.getLast(), "wills/" + clients.getLast()))
+              .isTrue();
+        }
+      }
+    }
+    await().atMost(LONG).until(() -> !askLeader("connections").contains("late-"));
+    files.revoke("delaying.crl", "root", "", "sold");
+    files.join("delaying.ca", "root.pem");
+    assertAdmitted(false, "delaying", "sold");
+    assertAdmitted(false, "delaying", "orphan");
+
+    for (String client : clients) {
+      // The delay ends with the session.
+      send("DELETE", cluster.node(nodes.getFirst()).port(), "/api/v1/sessions/" + client);
+    }
+    String wills =
+        await()
+            .atMost(LONG)
+            .until(
+                () -> askLeader("retained"),
+                all -> nodes.stream().allMatch(node -> all.contains("wills/late-good-" + node)));
+    assertThat(wills).doesNotContain("late-sold", "late-orphan");
   }
 
   @Test

@@ -32,6 +32,12 @@ record TlsPeer(SSLSocket socket) implements AutoCloseable {
     return accepts("MQTT", new byte[] {5, 0x2E, 0, 0, 0}, clientId, new byte[1], topic, "gone");
   }
 
+  /** Like {@link #connectWithWill}, with a session and a delay of the will that last for days. */
+  boolean connectWithDelayedWill(String clientId, String topic) throws IOException {
+    byte[] header = {5, 0x2E, 0, 0, 5, 0x11, 0, 9, 0, 0};
+    return accepts("MQTT", header, clientId, new byte[] {5, 0x18, 0, 9, 0, 0}, topic, "gone");
+  }
+
   private boolean accepts(Object... fields) throws IOException {
     try {
       return ask(0x10, fields)[1] == 0;

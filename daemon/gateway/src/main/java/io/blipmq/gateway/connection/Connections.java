@@ -2,6 +2,7 @@ package io.blipmq.gateway.connection;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import io.blipmq.gateway.connection.auth.CertificatePath;
 import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -18,8 +19,6 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of all listeners, the oldest first. Any thread. */
@@ -32,10 +31,10 @@ public final class Connections {
   private final Pacing pacing = new Pacing();
   private final Claims claims = new Claims();
   private final BridgeNames bridgeNames = new BridgeNames(System::nanoTime);
-  private final List<Consumer<LoginReview>> reviewers = new CopyOnWriteArrayList<>();
   private final int most;
   private final boolean evictsOldest;
   private final GatewayStats stats;
+  private volatile CertificatePath.Trust trust = CertificatePath.Trust.NONE;
   private long last;
 
   /**
@@ -143,7 +142,6 @@ public final class Connections {
    * its principal in another task of that loop, so no concurrent login is missed.
    */
   public void review(LoginReview review) {
-    reviewers.forEach(each -> each.accept(review));
     for (List<Channel> ofLoop :
         channels().stream().collect(groupingBy(Channel::eventLoop)).values()) {
       ChannelExecutor.of(ofLoop.getFirst())
@@ -151,9 +149,14 @@ public final class Connections {
     }
   }
 
-  /** Also passes each {@link #review} to a protocol that acts for clients that have left. */
-  public void whenReviewed(Consumer<LoginReview> reviewer) {
-    reviewers.add(reviewer);
+  /** Sets the listeners' authorities and revocation lists, before a protocol is opened. */
+  public void trust(CertificatePath.Trust listeners) {
+    trust = listeners;
+  }
+
+  /** Returns the listeners' authorities and revocation lists. */
+  public CertificatePath.Trust trust() {
+    return trust;
   }
 
   private static void review(LoginReview review, Channel channel) {

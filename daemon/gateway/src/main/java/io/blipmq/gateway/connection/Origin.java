@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.gateway.connection.auth.CertificatePath;
 import io.blipmq.gateway.connection.config.AddressRange;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
@@ -8,6 +9,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ public final class Origin {
 
   private volatile SocketAddress listener;
   private volatile String certificate = "";
+  private volatile @Nullable CertificatePath path;
   private volatile String node = "";
 
   private Origin(Channel channel) {
@@ -64,6 +67,11 @@ public final class Origin {
   /** The subject of the client's certificate; empty if it has presented none. */
   public String certificate() {
     return certificate;
+  }
+
+  /** The certificates that admitted the client; empty if its listener demands none. */
+  public Optional<CertificatePath> certificatePath() {
+    return Optional.ofNullable(path);
   }
 
   /** The node that relays the connection; empty if it is direct. */
@@ -110,6 +118,11 @@ public final class Origin {
   /** Records the subject of the client's certificate. */
   public void certified(String subject) {
     certificate = subject;
+  }
+
+  /** Records the certificates that have admitted the client. */
+  public void verified(CertificatePath admitted) {
+    path = admitted;
   }
 
   /**

@@ -6,6 +6,7 @@ import io.blipmq.core.access.Completion;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.gateway.connection.auth.Credential;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Token;
 import io.blipmq.gateway.connection.token.TokenExpiry;
@@ -18,6 +19,7 @@ import io.blipmq.gateway.mqtt.packet.ReasonCode;
 import io.netty.buffer.ByteBuf;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,7 @@ final class MqttConnection extends StreamConnection {
 
   private ClientPacket.@Nullable Connect connect;
   private @Nullable ConnectAdmission connectAdmission;
+  private @Nullable CompletableFuture<Credential> credential;
   private @Nullable OpenSession open;
   private @Nullable KeepAlive keepAlive;
   private Runnable whenLeft = () -> {};
@@ -156,9 +159,30 @@ final class MqttConnection extends StreamConnection {
       connectAdmission = admitted;
       introduced(admitted.clientId());
       reader.maxBytes(maxPacketBytes());
-      mqttContext.sessions().seek(this, admitted.clientId(), access());
+      if (opening.will() != null) {
+        credential = mqttContext.wills().credential(access().principal(), client().origin());
+      }
+      if (credential == null || credential.isDone()) {
+        seek(admitted);
+      } else {
+        var ignored = credential.thenRunAsync(() -> seekIfOpen(admitted), executor());
+      }
     } catch (MalformedPacketException e) {
       fail(e.reasonCode(), e.text());
+    } catch (BlipException e) {
+      fail(Reasons.ofPublish(e.code()), e);
+    }
+  }
+
+  private void seekIfOpen(ConnectAdmission admitted) {
+    if (!isClosing()) {
+      seek(admitted);
+    }
+  }
+
+  private void seek(ConnectAdmission admitted) {
+    try {
+      mqttContext.sessions().seek(this, admitted.clientId(), access());
     } catch (BlipException e) {
       fail(Reasons.ofPublish(e.code()), e);
     }
@@ -249,13 +273,16 @@ final class MqttConnection extends StreamConnection {
       session.expirySeconds = admitted.expirySeconds();
       session.resumed = true;
       mqttContext.wills().remove(admitted.clientId());
+      if (session.hasGap) {
+        mqttContext.store().clearIncoming(session);
+      }
     }
     mqttContext.sessions().hold(this, session);
     client().countSubscriptions(session.subscriptions::size);
     OpenSession opened = new OpenSession(new Peer(this, mqttContext, admitted.terms()), session);
     open = opened;
     try {
-      opened.begin(opening);
+      opened.begin(opening, credential == null ? null : credential.join());
     } catch (BlipException e) {
       if (!present) {
         mqttContext.sessions().end(session);
@@ -267,9 +294,10 @@ final class MqttConnection extends StreamConnection {
     admitted.acknowledge(
         outbound().buffer(),
         opening,
-        present,
+        present && !session.hasGap,
         maxPacketBytes(),
         mqttContext.config().maxTopicAliases());
+    session.hasGap = false;
     opened.deliveries().acknowledgements().resume();
   }
 

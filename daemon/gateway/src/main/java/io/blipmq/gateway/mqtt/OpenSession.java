@@ -2,12 +2,15 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Mailbox;
+import io.blipmq.gateway.connection.auth.Credential;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 import io.blipmq.gateway.mqtt.packet.Properties;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the packets of a connection that has its session. Used on the connection's event loop.
@@ -43,9 +46,10 @@ final class OpenSession {
   /**
    * Resumes the session's subscriptions and deliveries.
    *
+   * @param credential that of the client's login; null unless it has a will
    * @throws io.blipmq.api.BlipException if memory is short
    */
-  void begin(ClientPacket.Connect connect) {
+  void begin(ClientPacket.Connect connect, @Nullable Credential credential) {
     peer.hub().store().put(session, 0);
     deliveries.attach();
     ClientPacket.Will will = connect.will();
@@ -57,7 +61,13 @@ final class OpenSession {
                   + will.message().topic()
                   + " is ignored: only the broker publishes there");
     } else if (will != null) {
-      peer.hub().wills().put(session, will.message(), peer.access().principal());
+      peer.hub()
+          .wills()
+          .put(
+              session,
+              will.message(),
+              peer.access().principal(),
+              Objects.requireNonNull(credential));
       session.will = will.message();
     }
   }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.relay;
 
+import io.blipmq.gateway.connection.auth.CertificatePath;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.net.InetAddress;
@@ -13,7 +14,8 @@ import java.util.Optional;
  * not its number, because nodes need not have the same listeners.
  *
  * <p>On the wire: a u16 length, then the components in their order. Texts and IP addresses have a
- * u16 length in front, a port is a u16, and a flag is a byte. Further bytes are ignored.
+ * u16 length in front, a port is a u16, and a flag is a byte. The path may be absent. Further bytes
+ * are ignored.
  *
  * <p>With a certified name, the protocol begins with {@code certified+}, and the name follows the
  * flags. A leader that would ignore the name knows no such protocol, and so refuses the client.
@@ -21,6 +23,7 @@ import java.util.Optional;
  * @param node the follower's name
  * @param listener the address that the client has connected to
  * @param certificate the subject of the client's certificate; empty if it presented none
+ * @param path the certificates with which the follower has admitted the client
  */
 public record Claim(
     String node,
@@ -28,7 +31,8 @@ public record Claim(
     InetSocketAddress listener,
     String certificate,
     String protocol,
-    Admission admission) {
+    Admission admission,
+    Optional<CertificatePath> path) {
   private static final int MAX_TEXT_CHARS = 4_096;
   private static final String CERTIFIED = "certified+";
 
@@ -56,6 +60,7 @@ public record Claim(
         .writeBoolean(admission.ignoresUnknownLogins())
         .writeBoolean(admission.keyRequired());
     admission.certifiedName().ifPresent(name -> write(out, name));
+    path.ifPresent(one -> write(out, one.text()));
     out.setShort(start, out.writerIndex() - start - Short.BYTES);
   }
 
@@ -98,7 +103,8 @@ public record Claim(
               in.readBoolean(),
               in.readBoolean(),
               in.readBoolean(),
-              certified ? Optional.of(text(in)) : Optional.empty()));
+              certified ? Optional.of(text(in)) : Optional.empty()),
+          in.isReadable() ? Optional.of(CertificatePath.parse(text(in))) : Optional.empty());
     } catch (IndexOutOfBoundsException | UnknownHostException e) {
       throw new IllegalArgumentException("the relay's header cannot be read", e);
     }

@@ -79,6 +79,7 @@ public final class RelayEntrance extends ByteToMessageDecoder {
     Origin origin = Origin.of(ctx.channel());
     origin.relayed(claim.node(), claim.client(), claim.listener());
     origin.certified(claim.certificate());
+    claim.path().ifPresent(origin::verified);
     Protocol protocol =
         protocols.stream()
             .filter(each -> each.name().equals(claim.protocol()))

@@ -219,7 +219,8 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
             (InetSocketAddress) origin.listener(),
             origin.certificate(),
             protocol,
-            admission)
+            admission,
+            origin.certificatePath())
         .encode(claim);
     context().pipeline().replace(this, null, new Pipe(ready.channel(), memory));
     Pipe.setReading(client(), true);

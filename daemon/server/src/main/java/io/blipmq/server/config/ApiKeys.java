@@ -3,6 +3,7 @@ package io.blipmq.server.config;
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Secret;
 import io.blipmq.gateway.connection.auth.TokenSecret;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The configured API keys and their permissions. Holds digests, so that neither a message nor a
@@ -23,6 +26,11 @@ import java.util.UUID;
  */
 public final class ApiKeys {
   private static final int MAX_BYTES = 1_024;
+
+  /** A key of this length counts as random, as a token secret or a cluster's secret does. */
+  private static final int STRONG_CHARS = 32;
+
+  private static final Pattern UNNAMED = Pattern.compile("key-\\d+");
 
   private final List<Owned> keys = new ArrayList<>();
   private final Map<Digest, Principal> bySaltedDigest = new HashMap<>();
@@ -33,7 +41,7 @@ public final class ApiKeys {
   private final Optional<TokenSecret> tokenSecret;
 
   /** A key's digest and its principal. */
-  private record Owned(Digest digest, Principal owner) {}
+  private record Owned(Digest digest, Principal owner, boolean isShort) {}
 
   /** The SHA-256 digest of a key. Its string form is hexadecimal. */
   public static final class Digest {
@@ -101,7 +109,7 @@ public final class ApiKeys {
   }
 
   private void add(String key, Principal owner) {
-    Owned owned = new Owned(Digest.of(key), owner);
+    Owned owned = new Owned(Digest.of(key), owner, key.length() < STRONG_CHARS);
     keys.add(owned);
     bySaltedDigest.put(Digest.of(salt + key), owner);
     byName.putIfAbsent(owner.name(), owned);
@@ -148,6 +156,21 @@ public final class ApiKeys {
   /** Returns the digest of the key with this name, if there is one. */
   public Optional<Digest> digest(String name) {
     return Optional.ofNullable(byName.get(name)).map(Owned::digest);
+  }
+
+  /**
+   * Returns the key with this name. The name of an unnamed key is only its place in a list, so all
+   * other unnamed keys follow it.
+   */
+  public List<Secret> secrets(String name) {
+    Stream<Owned> others =
+        UNNAMED.matcher(name).matches()
+            ? keys.stream().takeWhile(one -> UNNAMED.matcher(one.owner().name()).matches())
+            : Stream.empty();
+    return Stream.concat(Stream.ofNullable(byName.get(name)), others)
+        .distinct()
+        .map(one -> new Secret(one.digest().toString(), one.isShort()))
+        .toList();
   }
 
   /** Returns the principals of all keys. */

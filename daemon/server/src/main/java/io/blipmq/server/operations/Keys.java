@@ -14,6 +14,7 @@ import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Secret;
 import io.blipmq.gateway.connection.auth.TokenSecret;
 import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
@@ -58,6 +59,7 @@ public final class Keys implements Authenticator {
   private final List<Consumer<Principal>> revocations = new CopyOnWriteArrayList<>();
   private volatile @Nullable Table table;
   private volatile @Nullable StateBudget budget;
+  private volatile boolean addedOnLeader;
 
   public Keys(ApiKeys configured, Users users) {
     this.configured = configured;
@@ -85,6 +87,11 @@ public final class Keys implements Authenticator {
     table = kept;
   }
 
+  /** Tells an instance that has no broker whether the leader's broker has added keys. */
+  void addedOnLeader(boolean any) {
+    addedOnLeader = any;
+  }
+
   private void admit(ApiKeys.Digest digest, Principal principal) {
     budget().take(bytes(principal));
     added.put(digest, principal);
@@ -110,7 +117,7 @@ public final class Keys implements Authenticator {
 
   @Override
   public boolean required() {
-    return configured.required() || !added.isEmpty();
+    return configured.required() || !added.isEmpty() || addedOnLeader;
   }
 
   @Override
@@ -150,6 +157,16 @@ public final class Keys implements Authenticator {
         .digest(name)
         .or(() -> Optional.ofNullable(digests.get(name)))
         .map(ApiKeys.Digest::toString);
+  }
+
+  @Override
+  public List<Secret> secrets(String name) {
+    return users
+        .secret(name)
+        .or(() ->
+            Optional.ofNullable(digests.get(name)).map(one -> new Secret(one.toString(), false)))
+        .map(List::of)
+        .orElseGet(() -> configured.secrets(name));
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.MirroredTopics;
 import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
@@ -26,6 +27,9 @@ public final class ProtocolState {
   /** The groups that MQTT clients created, by their shared filter. */
   public static final String SHARED_GROUPS = "mqtt/shares";
 
+  /** The header of a stored will with its client's credential. */
+  public static final String WILL_CREDENTIAL = LogRecord.TablePut.WILL_CREDENTIAL;
+
   private static final Set<String> TABLES =
       Set.of(
           SHARED_GROUPS,
@@ -33,7 +37,7 @@ public final class ProtocolState {
           "mqtt/outgoing",
           "mqtt/sessions",
           "mqtt/subscriptions",
-          "mqtt/wills",
+          LogRecord.TablePut.WILLS,
           "redis/transactions");
   private static final String SECRET_TABLE = "mqtt/pseudonyms";
   private static final String SECRET_ROW = "key";

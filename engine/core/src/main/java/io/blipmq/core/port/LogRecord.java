@@ -455,6 +455,12 @@ public sealed interface LogRecord {
 
     /** The table of the last {@link Serials}, which only checkpoints write. */
     public static final String SERIALS = "serials";
+
+    /** The table of MQTT wills. */
+    public static final String WILLS = "mqtt/wills";
+
+    /** The header of a will with its client's credential, which must not be published with it. */
+    public static final String WILL_CREDENTIAL = "will-credential";
   }
 
   /** A key was removed from a table. */

@@ -1,5 +1,6 @@
 package io.blipmq.journal.format;
 
+import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
@@ -18,7 +19,7 @@ public final class FormatLevel {
   /** The level of 1.7.0, and the lowest that a member may have. */
   public static final int OLDEST = 6;
 
-  /** Adds the time at which the broker received each message. */
+  /** Adds the time at which the broker received each message, and the credentials of wills. */
   public static final int RECEIPTS = 7;
 
   /** The level that this release reads. */
@@ -32,7 +33,8 @@ public final class FormatLevel {
       case LogRecord.Publish publish when hasBrokerTimes(publish) -> RECEIPTS;
       case LogRecord.Delay delay when delay.message().hasBrokerTimes() -> RECEIPTS;
       case LogRecord.Release release when release.message().hasBrokerTimes() -> RECEIPTS;
-      case LogRecord.TablePut put when put.value().hasBrokerTimes() -> RECEIPTS;
+      case LogRecord.TablePut put when put.value().hasBrokerTimes() || hasCredential(put) ->
+          RECEIPTS;
       case LogRecord.PartitionState state when state.leadMillis() != 0 -> RECEIPTS;
       default -> OLDEST;
     };
@@ -40,7 +42,22 @@ public final class FormatLevel {
 
   /** Returns a record without the parts that a level cannot read. */
   public static LogRecord lower(LogRecord record, int level) {
-    return of(record) <= level ? record : withoutBrokerTimes(record);
+    return of(record) <= level ? record : withoutBrokerTimes(withoutCredential(record));
+  }
+
+  /** An older leader would publish this header with the will. */
+  private static boolean hasCredential(LogRecord.TablePut put) {
+    return put.table().equals(LogRecord.TablePut.WILLS)
+        && put.value().headers().getOrNull(LogRecord.TablePut.WILL_CREDENTIAL) != null;
+  }
+
+  private static LogRecord withoutCredential(LogRecord record) {
+    if (!(record instanceof LogRecord.TablePut put && hasCredential(put))) {
+      return record;
+    }
+    Headers headers = put.value().headers().without(LogRecord.TablePut.WILL_CREDENTIAL);
+    return new LogRecord.TablePut(
+        put.table(), put.key(), put.value().toBuilder().headers(headers).build());
   }
 
   private static LogRecord withoutBrokerTimes(LogRecord record) {

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection.auth;
 
+import java.util.List;
 import java.util.Optional;
 
 /** Identifies clients by their credentials. Called on event loops, so it must not block. */
@@ -47,6 +48,14 @@ public interface Authenticator {
   /** Returns a digest of the API key with this name, to which its tokens are bound. */
   default Optional<String> keyDigest(String name) {
     return Optional.empty();
+  }
+
+  /**
+   * Returns the key or password of the principal with this name, and then those that may have had
+   * this name at an earlier start.
+   */
+  default List<Secret> secrets(String name) {
+    return List.of();
   }
 
   /** Returns the secret for tokens that other brokers accept too; empty if there is none. */

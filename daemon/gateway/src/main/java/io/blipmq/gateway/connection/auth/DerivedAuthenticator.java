@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection.auth;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -48,6 +49,11 @@ record DerivedAuthenticator(
   @Override
   public Optional<String> keyDigest(String name) {
     return keys.keyDigest(name);
+  }
+
+  @Override
+  public List<Secret> secrets(String name) {
+    return keys.secrets(name);
   }
 
   @Override
