@@ -158,7 +158,8 @@ final class Attachment {
             carries ? Optional.of(running) : Optional.empty(),
             carries ? WorkerName.VALUE : "",
             carries,
-            Optional.ofNullable(resumption).map(Resumption::bookmark)),
+            Optional.ofNullable(resumption).map(Resumption::bookmark),
+            true),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {

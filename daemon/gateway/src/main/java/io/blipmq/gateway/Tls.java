@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import io.blipmq.api.internal.FileStamps;
+import io.blipmq.api.internal.NodeTrust;
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -228,7 +229,7 @@ final class Tls {
         builder.clientAuth(ClientAuth.REQUIRE).trustManager(authority.get());
       } else if (config.clientCa().isPresent()) {
         List<X509Certificate> authorities = PemFiles.certificates(config.clientCa().get());
-        builder.clientAuth(ClientAuth.REQUIRE).trustManager(authorities);
+        builder.clientAuth(ClientAuth.REQUIRE).trustManager(new NodeTrust(authorities));
         expiries.add(CertificateExpiry.ofAuthorities(config.clientCa().get(), authorities));
       }
       return new Loaded(
@@ -255,7 +256,7 @@ final class Tls {
         PemFiles.identity(config.certificates().getFirst(), config.keys().getFirst());
     return builder
         .keyManager(own.key(), own.chain())
-        .trustManager(PemFiles.certificates(config.clientCa().get()))
+        .trustManager(new NodeTrust(PemFiles.certificates(config.clientCa().get())))
         .endpointIdentificationAlgorithm("HTTPS")
         .build();
   }

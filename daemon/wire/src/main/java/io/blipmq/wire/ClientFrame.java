@@ -39,6 +39,7 @@ public sealed interface ClientFrame {
    * @param worker the name of the client's process; empty for none
    * @param bookmark present if the client understands {@link ServerFrame.Notice}: the bookmark to
    *     resume from, which replaces the start position, or an empty string
+   * @param hearsAges whether the client wants the age of each message that has a TTL
    */
   record Subscribe(
       String pattern,
@@ -50,7 +51,8 @@ public sealed interface ClientFrame {
       Optional<List<Running>> running,
       String worker,
       boolean hearsCancels,
-      Optional<String> bookmark)
+      Optional<String> bookmark,
+      boolean hearsAges)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -70,7 +72,8 @@ public sealed interface ClientFrame {
           Optional.empty(),
           "",
           false,
-          Optional.empty());
+          Optional.empty(),
+          false);
     }
 
     /** Creates the frame for a client that sends no PROGRESS. */

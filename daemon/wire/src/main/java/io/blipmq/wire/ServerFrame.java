@@ -142,8 +142,11 @@ public sealed interface ServerFrame
    * A topic's retained value. It costs one credit, and is delivered at QoS 0.
    *
    * @param offset -1 if unknown
+   * @param ageMillis the age to send, or {@link MessageEncoder#NO_AGE}. The decoder turns it into
+   *     the message's time of receipt.
    */
-  record Retained(int subscription, String topic, int partition, long offset, Message message)
+  record Retained(
+      int subscription, String topic, int partition, long offset, Message message, long ageMillis)
       implements Notice {}
 
   /** Reports that the server has ended a subscription. */

@@ -56,7 +56,7 @@ public final class ServerFrameDecoder {
   }
 
   private static Message retained(ByteBuf in) {
-    Message message = new MessageDecoder().decode(in);
+    Message message = new MessageDecoder().decodeDelivered(in);
     if (message.qos() != QoS.AT_MOST_ONCE) {
       throw MalformedFrameException.payload("a retained value at QoS 1; use 0");
     }
@@ -91,7 +91,8 @@ public final class ServerFrameDecoder {
               Fields.readText(in),
               Fields.readShort(in),
               Fields.readLong(in),
-              retained(in));
+              retained(in),
+              MessageEncoder.NO_AGE);
       case FrameDescriptor.CLOSED ->
           new ServerFrame.Closed(Fields.readInt(in), Fields.readShort(in), Fields.readText(in));
       case FrameDescriptor.GOODBYE ->

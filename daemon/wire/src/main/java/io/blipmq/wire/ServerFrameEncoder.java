@@ -105,7 +105,7 @@ public final class ServerFrameEncoder {
       case ServerFrame.Retained f -> {
         Fields.writeText(out.writeInt(f.subscription()), f.topic());
         out.writeShort(f.partition()).writeLong(f.offset());
-        MessageEncoder.encode(out, f.message(), QoS.AT_MOST_ONCE);
+        MessageEncoder.encode(out, f.message(), QoS.AT_MOST_ONCE, f.ageMillis());
       }
       case ServerFrame.Cursor f -> {
         out.writeInt(f.subscription()).writeInt(f.cursor()).writeShort(f.partition());

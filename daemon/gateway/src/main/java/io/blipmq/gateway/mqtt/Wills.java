@@ -5,6 +5,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.ProtocolState;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -12,20 +13,27 @@ import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.Origin;
 import io.blipmq.gateway.connection.RemoteCaller;
-import io.blipmq.gateway.connection.auth.LoginReview;
+import io.blipmq.gateway.connection.auth.BrokerSecret;
+import io.blipmq.gateway.connection.auth.Credential;
+import io.blipmq.gateway.connection.auth.Credentials;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Publishes the will of a client that leaves without DISCONNECT. Wills are stored from CONNECT on,
- * so that they are still published after the broker has crashed. Any thread.
+ * so that they are still published after the broker has crashed. A will is discarded if its
+ * client's {@link Credential} has ended by then. Any thread.
  */
 final class Wills {
   private static final String TOPIC = "will-topic";
@@ -34,35 +42,46 @@ final class Wills {
   /** The header with the client's principal; empty if it may do everything. */
   private static final String PRINCIPAL = "will-principal";
 
+  private static final String CREDENTIAL = ProtocolState.WILL_CREDENTIAL;
+
   private static final long NO_GRACE = -1;
 
-  private static final Set<String> OWN = Set.of(TOPIC, DELAY, PRINCIPAL);
+  /** How long a start waits for slow fingerprints, so that wills precede returning clients. */
+  private static final long MAX_CHECK_SECONDS = 5;
+
+  private static final Set<String> OWN = Set.of(TOPIC, DELAY, PRINCIPAL, CREDENTIAL);
 
   private final GatewayServices services;
   private final Broker broker;
   private final Table table;
+  private final Credentials credentials;
   private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
 
   Wills(GatewayServices services) {
     this.services = services;
     this.broker = services.broker();
     this.table = broker.protocolState().table("mqtt/wills");
-    services.connections().whenReviewed(this::discardEnded);
+    this.credentials =
+        new Credentials(
+            services.authenticator(),
+            services.connections().trust(),
+            BrokerSecret.of(broker),
+            InstantSource.system());
   }
 
-  /** Discards the delayed wills whose credential has ended, because another may take its name. */
-  private void discardEnded(LoginReview review) {
-    waiting.forEach((clientId, delayed) -> {
-      Message will = table.get(clientId);
-      if (will == null) {
-        return;
-      }
-      var owner = new Principal(will.headers().get(PRINCIPAL).orElse(""), Permissions.NONE);
-      if (review.permissions(owner, clientId).isEmpty() && waiting.remove(clientId, delayed)) {
-        broker.cancel(delayed);
-        published(clientId, will);
-      }
-    });
+  /** Returns the credential to store with the will of a client that has just logged in. */
+  CompletableFuture<Credential> credential(Principal principal, Origin origin) {
+    return credentials.of(principal, origin.certificatePath());
+  }
+
+  /** A will without a credential depends only on the name of its principal. */
+  private CompletableFuture<Boolean> isValid(Message will) {
+    String text = will.headers().getOrNull(CREDENTIAL);
+    return text == null
+        ? CompletableFuture.completedFuture(true)
+        : Credential.parse(text)
+            .map(credentials::isValid)
+            .orElseGet(() -> CompletableFuture.completedFuture(false));
   }
 
   /**
@@ -71,6 +90,13 @@ final class Wills {
    * @param grace the least time that they have to reconnect, even if their sessions end
    */
   void recover(Duration grace) {
+    var checks =
+        table.entries().values().stream().map(this::isValid).toArray(CompletableFuture<?>[]::new);
+    if (grace.isZero()) {
+      CompletableFuture.allOf(checks)
+          .completeOnTimeout(null, MAX_CHECK_SECONDS, TimeUnit.SECONDS)
+          .join();
+    }
     table
         .entries()
         .forEach((clientId, will) -> {
@@ -88,10 +114,15 @@ final class Wills {
    *
    * @throws BlipException.QueueFull if there is no memory for it
    */
-  void put(Session session, ClientPacket.Publish will, Principal principal) {
+  void put(Session session, ClientPacket.Publish will, Principal principal, Credential credential) {
     String owner = principal.permissions() == Permissions.ALL ? "" : principal.name();
+    Message sent = MessageMapping.message(will, session.pseudonym, 0);
     Message message =
-        MessageMapping.message(will, session.pseudonym, 0).toBuilder()
+        sent.toBuilder()
+            .headers(
+                credential.canEnd()
+                    ? sent.headers().with(CREDENTIAL, credential.text())
+                    : sent.headers().without(CREDENTIAL))
             .header(TOPIC, will.topic())
             .header(DELAY, Long.toString(delay(session, will)))
             .header(PRINCIPAL, owner)
@@ -181,6 +212,20 @@ final class Wills {
     if (will == null) {
       return;
     }
+    CompletableFuture<Boolean> valid = isValid(will);
+    if (valid.isDone()) {
+      publish(clientId, will, valid.join());
+      return;
+    }
+    var ignored =
+        valid.thenAccept(outcome -> {
+          if (table.get(clientId) == will) {
+            publish(clientId, will, outcome);
+          }
+        });
+  }
+
+  private void publish(String clientId, Message will, boolean valid) {
     String topic = will.headers().get(TOPIC).orElse("");
     var headers = io.blipmq.api.Headers.empty();
     for (var header : will.headers()) {
@@ -192,6 +237,9 @@ final class Wills {
     PublishListener listener = new Published(clientId, topic, will);
     try {
       services.refuseIfGoingDown();
+      if (!valid) {
+        throw new BlipException.NotPermitted("its client's key, password or certificate has ended");
+      }
       var checked = RemoteCaller.detached(services, access(clientId, will));
       var target = checked.topicToPublish(topic);
       target.publish(
