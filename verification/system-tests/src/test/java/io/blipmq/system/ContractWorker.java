@@ -33,9 +33,7 @@ final class ContractWorker {
                 job -> {
                   perform(job.text());
                   if (job.message().key().isEmpty()) {
-                    var echo =
-                        Message.builder(job.text()).header("content-type", "application/json");
-                    broker.reply(job, echo.build()).join();
+                    broker.reply(job, Message.of(job.text())).join();
                   }
                 });
     Runnable stop =
