@@ -176,7 +176,7 @@ final class ConfigLoader {
     if (demandsCertificates && setting(TLS_REQUIRED).isPresent() && !get(TLS_REQUIRED)) {
       problem(
           TLS_REQUIRED,
-          "clients without TLS would skip tls.client_ca; remove this setting, and give such clients"
+          "clients without TLS would skip tls.client_ca; set it to true, and give such clients"
               + " a [[listener]] of their own");
     }
     return demandsCertificates || get(TLS_REQUIRED);
