@@ -166,7 +166,11 @@ final class BrokerCompactionTest {
     for (int i = 0; i < 20; i++) {
       at.publish("events", TEXT);
     }
-    while (at.publish("backlog", TEXT) == null) {}
+    // Any later publisher would wait until the history has given way.
+    while (at.journal().stats().storedBytes() < LIMIT - SEGMENT - 2 * TEXT.length()) {
+      assertThat(at.publish("backlog", TEXT)).isNull();
+    }
+    assertThat(at.journal().health().reason()).contains("max_bytes");
     at.broker().admin().delete("backlog");
     at.seconds(10);
     at.restart();

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -161,6 +162,7 @@ final class BrokerOnDisk {
 
   @Nullable String publish(String topic, Message.Builder builder) {
     List<String> refusals = new ArrayList<>();
+    var confirmed = new AtomicBoolean();
     Message message = builder.createdMillis(time.millis()).build();
     broker
         .topic(topic)
@@ -168,7 +170,9 @@ final class BrokerOnDisk {
             Publication.of(List.of(message), 0),
             new PublishListener() {
               @Override
-              public void confirmed(int partition, long first, int count, Durability durability) {}
+              public void confirmed(int partition, long first, int count, Durability durability) {
+                confirmed.set(true);
+              }
 
               @Override
               public void refused(ErrorCode code, String reason) {
@@ -176,6 +180,10 @@ final class BrokerOnDisk {
               }
             });
     pump();
+    while (!confirmed.get() && refusals.isEmpty()) {
+      // Near the limit, a publish waits while the journal looks for space.
+      advance(Duration.ofMillis(20));
+    }
     return refusals.isEmpty() ? null : refusals.getFirst();
   }
 
