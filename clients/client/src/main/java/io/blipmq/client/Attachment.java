@@ -143,6 +143,8 @@ final class Attachment {
     boolean adapts = options.group().isPresent() && !options.hasFixedPrefetch();
     prefetch = adapts ? new Prefetch(options.prefetch()) : null;
     inbox.brokerCredit(Long.MAX_VALUE);
+    // A start on the lost connection must not count for the copy that comes again.
+    var ignored = inbox.takeStarted();
     int credit = grant();
     boolean resumes = options.group().isEmpty() ? inbox.hasBegun() : expectsGroup;
     List<ClientFrame.Running> running = carried.running();

@@ -69,6 +69,27 @@ final class ResubscribeIT {
   }
 
   @Test
+  void reportsNoStartOfTheLostConnection() throws InterruptedException {
+    Consumer consumer = subscribe(SubscribeOptions.group("g").withPrefetch(10));
+    peer.deliver(1, 0, "a", "b");
+    assertThat(consumer.receive().text()).isEqualTo("a");
+    peer.expect(ClientFrame.Progress.class);
+    assertThat(consumer.receive().text()).isEqualTo("b");
+    reconnect();
+
+    peer.subscribed(2, "t");
+    peer.deliver(2, 0, "a", "b");
+    assertThat(consumer.receive().text()).isEqualTo("a");
+    Awaitility.await()
+        .until(() -> {
+          timing.advance(Duration.ofMillis(10));
+          return !peer.isQuiet();
+        });
+    assertThat(peer.expect(ClientFrame.Progress.class).ranges())
+        .containsExactly(new ClientFrame.Range(1, 0, 0));
+  }
+
+  @Test
   void endsAtTheReconnectLimit() {
     Consumer consumer = returning(SubscribeOptions.unnamed());
     refuse();
@@ -101,16 +122,25 @@ final class ResubscribeIT {
   }
 
   private Consumer returning(SubscribeOptions options) {
+    Consumer consumer = subscribe(options);
+    reconnect();
+    return consumer;
+  }
+
+  private Consumer subscribe(SubscribeOptions options) {
     var accepting =
         CompletableFuture.runAsync(() -> peer.subscribed(1, "t"), Thread::startVirtualThread);
     Consumer consumer = client.subscribe("t", options);
     accepting.join();
+    return consumer;
+  }
+
+  private void reconnect() {
     peer.close();
     Duration backoff = ClientConfig.defaults().firstBackoff();
     Awaitility.await().until(() -> timing.hasTimerWithin(backoff));
     timing.advance(backoff);
     peer = broker.accept().welcome();
-    return consumer;
   }
 
   private ClientFrame.Subscribe refuse() {
