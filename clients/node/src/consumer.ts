@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { types } from 'node:util';
-import type { Delivery } from './delivery.js';
+import type { Delivery, Failure } from './delivery.js';
 import { BlipError, Closed, Reject, RetryLater, Timeout } from './errors.js';
 import { Gap } from './events.js';
 import { type Feed, GroupFeed, StreamFeed } from './feeds.js';
@@ -17,12 +17,6 @@ const RETRY_MILLIS = [100, 200, 400];
 
 /** Closing gives up on a backlog if the handler finishes no message for this long. */
 const STALL_MILLIS = 30_000;
-
-/**
- * The consumer whose handler has made the current call, because a handler must not wait for itself.
- * Its first use slows every promise of the process before Node.js 24, so synchronous handlers do without it.
- */
-const handling = new AsyncLocalStorage<Consumer>();
 
 export type OnMessage<Data = unknown> = (message: Delivery<Data>) => unknown;
 
@@ -56,9 +50,15 @@ export class Consumer<Data = unknown> {
   /** Whether the first complete set of current values has been taken. */
   #isSynced = false;
   #missingValue: BlipError | undefined;
-  /** Whether the handler has a message or a gap, and whether it is in its synchronous part. */
+  /** Whether the handler has a message or a gap, or has more of them to take. */
   #isHandling = false;
-  #isInCall = false;
+  /** The message or gap of the handler's running call. */
+  #current: object | undefined;
+  /**
+   * The message or gap of the call from which the running code stems, because a handler must not wait for itself.
+   * It slows every promise of the process before Node.js 24, so it is disabled while the handler is idle.
+   */
+  readonly #origin = new AsyncLocalStorage<object>();
   #lastFinished = 0;
 
   /** @internal */
@@ -93,7 +93,7 @@ export class Consumer<Data = unknown> {
     checkHandler(handler);
     this.#checkNoHandler();
     // The handler may use variables that its caller has yet to assign.
-    this.#listening = nextTurn().then(() => this.#listen(this.#losesBacklog() ? this.#tracked(handler) : handler));
+    this.#listening = nextTurn().then(() => this.#listen(handler));
     return this;
   }
 
@@ -134,7 +134,8 @@ export class Consumer<Data = unknown> {
    * @internal
    */
   beginClosing(): boolean {
-    if (this.#listening && this.#losesBacklog() && !this.#isInCall && handling.getStore() !== this) return true;
+    const isOwnCall = this.#current !== undefined && this.#origin.getStore() === this.#current;
+    if (this.#listening && this.#losesBacklog() && !isOwnCall) return true;
     void this.unsubscribe();
     return false;
   }
@@ -159,19 +160,11 @@ export class Consumer<Data = unknown> {
     }
   }
 
-  /** Returns a handler whose calls `beginClosing` can recognize. */
-  #tracked<Event>(handler: (event: Event) => unknown): (event: Event) => unknown {
-    let isAsync = types.isAsyncFunction(handler);
-    return (event) => {
-      this.#isInCall = true;
-      try {
-        const result = isAsync ? handling.run(this, handler, event) : handler(event);
-        isAsync ||= types.isPromise(result);
-        return result;
-      } finally {
-        this.#isInCall = false;
-      }
-    };
+  /** Calls a handler so that `beginClosing` can recognize it. The caller clears `#current` afterwards. */
+  #call<Event extends object>(handler: (event: Event) => unknown, event: Event): unknown {
+    if (!this.#listening || !this.#losesBacklog()) return handler(event);
+    this.#current = event;
+    return this.#origin.run(event, handler, event);
   }
 
   #losesBacklog(): boolean {
@@ -225,46 +218,71 @@ export class Consumer<Data = unknown> {
   #idle(): void {
     if (!this.#isHandling) return;
     this.#isHandling = false;
+    this.#origin.disable();
     this.#feed.notify();
   }
 
   async #report(gap: Gap): Promise<void> {
     try {
-      await (this.#listening ? this.#tracked(this.#settings.onGap) : this.#settings.onGap)(gap);
+      await this.#call(this.#settings.onGap, gap);
     } catch (error) {
       if (!this.#listening) throw error;
       this.#settings.onError(error);
+    } finally {
+      this.#current = undefined;
     }
   }
 
+  /** Creates no promise of its own for a message that is ready, because `#origin` makes promises costly. */
   async #listen(handler: OnMessage<Data>): Promise<void> {
     try {
+      let retry: Delivery<Data> | undefined;
+      let pauses = RETRY_MILLIS.values();
       for (;;) {
-        await this.#handle(handler, (await this.#receive(Infinity))!);
-        this.#lastFinished = performance.now();
+        const message = retry ?? this.#takeMessage() ?? (await this.#receive(Infinity))!;
+        let thrown: Failure | undefined;
+        message.beginCall();
+        try {
+          await this.#call(handler, message);
+        } catch (cause) {
+          thrown = { cause, isThrown: true };
+          if (!(cause instanceof RetryLater)) this.#settings.onError(cause, message);
+        }
+        this.#current = undefined;
+        const failure = message.endCall() ?? thrown;
+        if (failure && !retry) pauses = RETRY_MILLIS.values();
+        if (!failure) message.ack();
+        retry = failure && (await this.#failed(message, failure, pauses));
+        if (!retry) this.#lastFinished = performance.now();
       }
     } catch (error) {
+      this.#origin.disable();
       await this.unsubscribe();
       throwUnlessClosed(error);
     }
   }
 
-  async #handle(handler: OnMessage<Data>, message: Delivery<Data>): Promise<void> {
-    const feed = this.#feed;
-    for (let retries = 0; ; ) {
-      try {
-        await handler(message);
-        return message.ack();
-      } catch (cause) {
-        if (!(cause instanceof RetryLater)) this.#settings.onError(cause, message);
-        if (feed instanceof GroupFeed) return message.nack(cause);
-        if (cause instanceof Reject) return;
-        const pause = cause instanceof RetryLater ? cause.delay : RETRY_MILLIS[retries++];
-        if (pause !== undefined && !(await feed.until(() => feed.end, Math.max(1, pause)))) continue;
-        if (!this.#isSynced) this.#missingValue = new BlipError(`the handler failed on the value of ${message.topic}`, { cause });
-        return;
-      }
+  /** Returns the next event if it is a message. */
+  #takeMessage(): Delivery<Data> | undefined {
+    const event = this.#feed.take();
+    if (typeof event === 'object' && !(event instanceof Gap)) {
+      this.#isHandling = true;
+      return this.#feed.deliver(event, true);
     }
+    if (event) this.#feed.events.unshift(event);
+    return undefined;
+  }
+
+  /** Settles a message, or resolves to its next attempt after a pause. */
+  async #failed(message: Delivery<Data>, { cause, isThrown }: Failure, pauses: Iterator<number, undefined>): Promise<Delivery<Data> | undefined> {
+    const feed = this.#feed;
+    if (feed instanceof GroupFeed) return void message.nack(cause);
+    if (cause instanceof Reject) return undefined;
+    const pause = cause instanceof RetryLater ? cause.delay : pauses.next().value;
+    if (pause !== undefined && !(await feed.until(() => feed.end, Math.max(1, pause)))) return message.nextAttempt();
+    if (!isThrown) this.#settings.onError(new BlipError(`the handler of ${this.topic} skips a message after ${message.attempt} attempts`, { cause }), message);
+    if (!this.#isSynced) this.#missingValue = new BlipError(`the handler failed on the value of ${message.topic}`, { cause });
+    return undefined;
   }
 
   #incomplete(): Timeout {

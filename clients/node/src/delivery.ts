@@ -3,15 +3,23 @@
 import { BlipError, Reject } from './errors.js';
 import { type Fields, Message } from './payload.js';
 
+export interface Failure {
+  cause: unknown;
+  /** Whether a handler has thrown the cause, instead of passing it to `nack`. */
+  isThrown?: boolean;
+}
+
 /** Acknowledges a message, or fails it with a text or a handler's error. */
-export type Settle = (fields: Fields, failure?: { cause: unknown }) => void;
+export type Settle = (fields: Fields, failure?: Failure) => void;
 
 /** A message from a consumer. Its first settlement counts, and goes out in the background. */
 export class Delivery<Data = unknown> extends Message<Data> {
-  /** Counts a group's deliveries of this message from 1. */
+  /** Counts the deliveries of this message to its group or its handler, from 1. */
   readonly attempt: number;
   readonly #fields: Fields;
   readonly #settle: Settle | undefined;
+  /** Without a group: how the handler has settled it, while a call is running. */
+  #verdicts: (Failure | undefined)[] | undefined;
 
   /** @internal */
   constructor(fields: Fields, settle?: Settle) {
@@ -31,18 +39,45 @@ export class Delivery<Data = unknown> extends Message<Data> {
     return this.#fields.ttl_ms;
   }
 
-  /** Tells the group that the message is done. Without a group, it does nothing. */
+  /** @internal */
+  beginCall(): void {
+    this.#verdicts = [];
+  }
+
+  /**
+   * Returns the failure with which a handler without a group has settled it.
+   *
+   * @internal
+   */
+  endCall(): Failure | undefined {
+    const verdict = this.#verdicts?.[0];
+    this.#verdicts = undefined;
+    return verdict;
+  }
+
+  /**
+   * Returns a copy, because a handler may have changed the message's data.
+   *
+   * @internal
+   */
+  nextAttempt(): Delivery<Data> {
+    return new Delivery({ ...this.#fields, attempt: this.attempt + 1 });
+  }
+
+  /** Tells the group that the message is done. Without a group, that is not necessary. */
   ack(): void {
-    this.#settle?.(this.#fields);
+    if (this.#settle) this.#settle(this.#fields);
+    else this.#verdicts?.push(undefined);
   }
 
-  /** Has the group retry the message after a backoff. The reason is a text or an error. */
+  /** Retries the message after a backoff. Without a group, only a running handler can. The reason is a text or an error. */
   nack(reason: unknown = ''): void {
-    if (!this.#settle) throw new BlipError('only a group can retry or reject a message; subscribe with a group');
-    this.#settle(this.#fields, { cause: reason });
+    if (this.#settle) this.#settle(this.#fields, { cause: reason });
+    else if (this.#verdicts) this.#verdicts.push({ cause: reason });
+    else throw new BlipError('only a group or a running handler can retry or reject a message; subscribe with a group');
   }
 
-  /** Makes the message a dead letter of the group. */
+  /** Makes the message a dead letter of the group. In a handler without a group, it skips the message. */
   reject(reason = ''): void {
     this.nack(new Reject(reason));
   }

@@ -6,6 +6,7 @@ import http from 'node:http';
 import net from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Client, Closed, connect, Queue, Refused, Reject, RetryLater, Timeout, Topic, Unavailable } from 'blipmq';
 import { Broker, Program } from './support.js';
 
@@ -228,6 +229,47 @@ describe('connect', { concurrency: 4 }, () => {
     await store([0, 1]).then(stored.open);
     await news.wait();
     assert.deepEqual([seen, errors], [[0], []]);
+  });
+
+  brokerTest('a plain function can close its consumer in its first promise', async ({ broker, topic, store }) => {
+    const errors = [];
+    const finish = async () => {
+      await broker.publish(`${topic}/done`, '');
+      await news.close();
+    };
+    const news = await broker.subscribe(topic, { onError: (error) => errors.push(error) }, () => finish());
+    await store([0]);
+    await news.wait();
+    assert.deepEqual(errors, []);
+  });
+
+  brokerTest('a task that an earlier call has started closes with the backlog', async ({ broker, topic, store }) => {
+    const [seen, isBusy, mayRun] = [[], gate(), gate()];
+    const news = await broker.subscribe(topic, async ({ data }) => {
+      if (data === 0) void isBusy.then(() => Promise.all([news.close(), mayRun.open()]));
+      if (data === 1) await mayRun;
+      seen.push(data);
+    });
+    await store(range(4));
+    while (seen.length === 0) await nextTurn();
+    isBusy.open();
+    await news.wait();
+    assert.deepEqual(seen, range(4));
+  });
+
+  brokerTest('a handler without a group can nack and reject, and gets fresh data', async ({ broker, topic, store }) => {
+    const [calls, errors] = [[], []];
+    let last;
+    await broker.subscribe(topic, { onError: (error) => errors.push(error) }, (message) => {
+      const verdict = message.data.pop();
+      calls.push(`${verdict} ${message.attempt}`);
+      if (message.attempt < 3) message[verdict]();
+      last = message;
+    });
+    await store([['nack'], ['reject'], ['ack']]);
+    await broker.close();
+    assert.deepEqual([calls, errors], [['nack 1', 'nack 2', 'nack 3', 'reject 1', 'ack 1'], []]);
+    assert.throws(() => last.nack(), /only a group or a running handler/);
   });
 
   brokerTest('a handler without a group retries in place', async ({ broker, topic, store }) => {
