@@ -20,7 +20,8 @@ const RETRY_MILLIS = 250;
 
 export interface Reply {
   topic: string;
-  line: Line;
+  /** An error if the result cannot be encoded. */
+  line: Line | Error;
   jobId: string;
   /** Whether the producer will look it up as the job's result. */
   kept: boolean;
@@ -67,16 +68,17 @@ export class Settlements {
   /** Publishes a result or, if that is refused, a note that tells the producer why. */
   async #publish({ topic, line, jobId, kept }: Reply): Promise<void> {
     const { client, pattern } = this.#source;
-    const send = () => client.publish(topic, line, 0);
-    // A full journal takes a result at QoS 0, and stores it once there is room.
-    const sendToMemory = (error: unknown) => {
-      if (!kept || !(error instanceof Refused) || error.code !== 507) throw error;
-      const atMostOnce = { ...line, qos: 0 };
-      return client.publish(topic, atMostOnce, 0);
-    };
     try {
+      if (line instanceof Error) throw line;
       const size = Buffer.byteLength(line.payload, line.encoding ? 'base64' : 'utf8');
       if (size > MAX_RESULT_BYTES) throw new Refused(413, `it has ${size} bytes, which is too large to store`);
+      const send = () => client.publish(topic, line, 0);
+      // A full journal takes a result at QoS 0, and stores it once there is room.
+      const sendToMemory = (error: unknown) => {
+        if (!kept || !(error instanceof Refused) || error.code !== 507) throw error;
+        const atMostOnce = { ...line, qos: 0 };
+        return client.publish(topic, atMostOnce, 0);
+      };
       await send()
         .catch((error: unknown) => this.#repeat(send, error))
         .catch(sendToMemory);

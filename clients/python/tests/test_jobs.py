@@ -277,6 +277,15 @@ class JobsTest(BrokerTest):
                     self.queue.enqueue(text, keep_result=True).result(PATIENCE)
         self.assertIn("too large to store", "".join(logs.output))
 
+    def test_a_job_whose_result_is_no_json_is_done_without_it(self):
+        self.work(lambda job: {"mean": float("nan")})
+        with self.assertLogs("blipmq") as logs:
+            handle = self.queue.enqueue(1, keep_result=True)
+            with self.assertRaisesRegex(JobFailed, "done, but has no result: .*json.dumps"):
+                handle.result(PATIENCE)
+        self.assertEqual(handle.status(), "done")
+        self.assertIn("cannot store the result", "".join(logs.output))
+
     def test_a_forked_child_can_be_terminated(self):
         self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
         self.assertEqual(self.queue.enqueue(1, keep_result=True).result(PATIENCE), -signal.SIGTERM)

@@ -37,6 +37,8 @@ class Reply(NamedTuple):
     job_id: str = ""
     # Whether the producer will look it up as the job's result.
     kept: bool = False
+    # Why the result cannot be encoded. The line is then empty.
+    problem: str | None = None
 
 
 @dataclass
@@ -126,6 +128,8 @@ class Settlements:
             return
         if outcome.reply is None:
             self._acknowledge([outcome])
+        elif outcome.reply.problem:
+            self._drop_reply(outcome, outcome.reply.problem)
         elif (size := payload_bytes(outcome.reply.line)) > MAX_RESULT_BYTES:
             self._drop_reply(outcome, f"it has {size} bytes, which is too large to store")
         else:
@@ -187,7 +191,7 @@ class Settlements:
     def _drop_reply(self, outcome: Outcome, why: str) -> None:
         """Finishes a job without its result, and leaves a note for the producer if it can."""
         assert outcome.reply
-        topic, line, job_id, kept = outcome.reply
+        topic, line, job_id, kept, _ = outcome.reply
         if not line.get("key", "").startswith(NO_RESULT_KEY):
             log.error("cannot store the result of job %s in %s: %s", job_id, self._pattern, why)
         note = encode(f"the worker could not store it: {why}"[:MAX_REASON_LENGTH], key=NO_RESULT_KEY + job_id)

@@ -26,7 +26,7 @@ from ._client import Client, transport_of
 from ._django_hooks import close_broken_async_connections, close_broken_connections, keep_logging
 from ._errors import BlipError, Reject, RetryLater
 from ._held import Held
-from ._job import Handler, describe, needs_logging, never_ran, reply_to, text_of
+from ._job import Handler, describe, needs_logging, never_ran, reply_to
 from ._leases import TICK_SECONDS, Leases, may_pass
 from ._payload import Json
 
@@ -436,13 +436,10 @@ class Worker:
             exit_at_once(code if isinstance(code, int) else int(code is not None))
         job, reply = held.job, None
         if error is None:
-            try:
-                if result is not None and never_ran(self._handler, result):
-                    error = Reject("the handler did not run, because it is a generator; remove its yield")
-                else:
-                    reply = None if job.canceled else reply_to(job, result)
-            except BaseException as unfit:  # noqa: BLE001 - encoding can run the result's own code
-                error = Reject(f"the job ran, but its result cannot be sent: {text_of(unfit)}")
+            if result is not None and never_ran(self._handler, result):
+                error = Reject("the handler did not run, because it is a generator; remove its yield")
+            elif not job.canceled:
+                reply = reply_to(job, result)
         if error is not None and held.timed_out_at is None and needs_logging(error):
             with suppress(Exception):
                 log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
