@@ -24,8 +24,12 @@ final class FollowerKeysSystemTest {
       throws Exception {
     var request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + node.port() + "/api/v1/" + path))
-            .header("Authorization", "Bearer " + key)
+            // A follower relays every request that offers an upgrade, as one for HTTP/2 does.
+            .version(HttpClient.Version.HTTP_1_1)
             .method(body.isEmpty() ? "GET" : "POST", HttpRequest.BodyPublishers.ofString(body));
+    if (!key.isEmpty()) {
+      request.header("Authorization", "Bearer " + key);
+    }
     try (HttpClient http = HttpClient.newHttpClient()) {
       return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
@@ -49,7 +53,7 @@ final class FollowerKeysSystemTest {
       }
 
       String follower = cluster.start().follower();
-      assertThat(cluster.send(follower, "GET", "/api/v1/cluster", "").statusCode()).isEqualTo(401);
+      assertThat(send(cluster.node(follower), "", "cluster", "").statusCode()).isEqualTo(401);
       assertThat(send(cluster.node(follower), "wrong", "cluster", "").statusCode()).isEqualTo(401);
       assertThat(send(cluster.node(follower), key.group(), "cluster", "").statusCode())
           .isEqualTo(200);
