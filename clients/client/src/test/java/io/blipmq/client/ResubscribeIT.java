@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A consumer returns to a broker that has no memory for its subscription. */
 final class ResubscribeIT {
   private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration REPORT = Duration.ofMillis(10);
 
   private final ManualTiming timing = new ManualTiming();
   private final ScriptedPeer broker = ScriptedPeer.open();
@@ -82,7 +83,7 @@ final class ResubscribeIT {
     assertThat(consumer.receive().text()).isEqualTo("a");
     Awaitility.await()
         .until(() -> {
-          timing.advance(Duration.ofMillis(10));
+          timing.advance(REPORT);
           return !peer.isQuiet();
         });
     assertThat(peer.expect(ClientFrame.Progress.class).ranges())
@@ -138,7 +139,9 @@ final class ResubscribeIT {
   private void reconnect() {
     peer.close();
     Duration backoff = ClientConfig.defaults().firstBackoff();
-    Awaitility.await().until(() -> timing.hasTimerWithin(backoff));
+    // The timer of a report is due sooner than any backoff, and ends with its connection.
+    Awaitility.await()
+        .until(() -> !timing.hasTimerWithin(REPORT) && timing.hasTimerWithin(backoff));
     timing.advance(backoff);
     peer = broker.accept().welcome();
   }
