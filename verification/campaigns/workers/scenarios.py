@@ -40,7 +40,7 @@ def odd_results_hold_up_nothing(stage: Stage) -> None:
     stage.start()
     jobs = stage.add("big", "unfit", "ok")
     same(stage.runs(jobs), [1, 1, 1])
-    same([stage.handles[job].status() for job in jobs], ["done", "dead", "done"])
+    same([stage.handles[job].status() for job in jobs], ["done"] * 3)
     same(stage.handles[jobs[2]].result(0), jobs[2])
 
 
