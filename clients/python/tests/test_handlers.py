@@ -104,6 +104,33 @@ class HandlersTest(BrokerTest):
 
         self.assertEqual(asyncio.run(main()), self.seen)
 
+    def test_closing_a_broker_finishes_a_chain_of_handlers_in_any_order(self):
+        def forward(message):
+            self.may_run.wait(PATIENCE)
+            self.blip.publish(f"{self.name}/last", message.text)
+
+        async def main():
+            async def forward_later(message):
+                while not last._feed._stream._is_finishing:
+                    await asyncio.sleep(0.001)
+                await blip.publish(f"{self.name}/last", message.text)
+
+            async with blipmq.aconnect(self.broker.address) as blip:
+                last = await blip.subscribe(f"{self.name}/last", self.held, retained=True)
+                await blip.subscribe(f"{self.name}/a", forward_later)
+                return self.store(20)
+
+        self.blip.publish(f"{self.name}/last", "current", retain=True)
+        self.blip.subscribe(f"{self.name}/last", lambda message: self.seen.append(message.text.strip()))
+        first = self.blip.subscribe(f"{self.name}/a", forward)
+        texts = self.store(20)
+        self.close_while_held(self.blip, first)
+        self.assertEqual(self.seen, texts)
+        self.seen.clear()
+        asyncio.run(main())
+        self.assertEqual([text for text in self.seen if text != "current"], texts)
+        self.assertLessEqual(self.seen.count("current"), 1)
+
     def test_closing_does_not_wait_for_a_handler_that_feeds_itself(self):
         with self.blip.subscribe(self.name, lambda message: self.blip.publish(self.name, "again")):
             self.blip.publish(self.name, "first")

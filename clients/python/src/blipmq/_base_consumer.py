@@ -7,8 +7,9 @@ import itertools
 import math
 import os
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
+from typing import TypeVar
 
 from ._background import log
 from ._delivery import Delivery, Verdict
@@ -18,6 +19,8 @@ from ._feeds import Feed, has_expired
 from ._inheritance import InheritedFeed
 from ._job import needs_logging
 from ._payload import Duration, seconds_of
+
+C = TypeVar("C", bound="BaseConsumer")
 
 OnMessage = Callable[[Delivery], object]
 
@@ -35,6 +38,22 @@ STALL_SECONDS = 30.0
 in_handler: ContextVar[BaseConsumer | None] = ContextVar("blipmq_in_handler", default=None)
 
 _serials = itertools.count()
+
+
+def note_publish() -> None:
+    """Call this after a publish. If a handler has made it, another consumer's backlog may have grown."""
+    if consumer := in_handler.get():
+        consumer._has_published = True
+
+
+def closing_rounds(consumers: Sequence[C]) -> Iterator[C]:
+    """Yields the consumers whose backlogs to finish. Each round finishes one more link of a chain of handlers."""
+    for _ in consumers:
+        for consumer in consumers:
+            consumer._has_published = False
+        yield from consumers
+        if not any(consumer._has_published for consumer in consumers):
+            return
 
 
 def deadline_of(timeout: Duration | None) -> float:
@@ -68,6 +87,8 @@ class BaseConsumer:
         self._is_synced = False
         self._missing_value: BlipError | None = None
         self._moved_at = 0.0
+        # For closing: whether the handler has had its backlog, and whether it has published meanwhile.
+        self._has_caught_up = self._has_published = False
 
     def _until_tried(self, timeout: Duration) -> Waits:
         feed = self._feed
@@ -122,12 +143,13 @@ class BaseConsumer:
 
     def _until_finished(self) -> Waits:
         """Waits while the handler works through the backlog that closing would destroy."""
-        if not self._is_listening or in_handler.get() or not self._feed.finish():
+        if not self._is_listening or in_handler.get() or self._feed.end or not self._feed.finish():
             return
-        self._moved_at = time.monotonic()
-        while self._is_listening:
+        self._moved_at, self._has_caught_up = time.monotonic(), False
+        while self._is_listening and not self._has_caught_up:
             if (left := self._moved_at + STALL_SECONDS - time.monotonic()) <= 0:
                 log.warning("closing %s discards its backlog: no progress for %s s", self.topic, STALL_SECONDS)
+                self._feed.stop()
                 return
             yield left
 
@@ -146,9 +168,11 @@ class BaseConsumer:
                 return event
             if event is Mark.FINISHED:
                 feed.stop()
+            elif event is Mark.CAUGHT_UP:
+                self._has_caught_up = True
             else:
                 self._is_synced = True
-                feed.notify()
+            feed.notify()
             return None
 
     def _is_overdue(self, deadline: float) -> bool:

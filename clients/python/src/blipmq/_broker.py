@@ -13,7 +13,7 @@ from datetime import datetime
 from typing import Generic, NamedTuple, TypeVar
 
 from ._background import PerProcess
-from ._base_consumer import OnMessage, check_handler
+from ._base_consumer import OnMessage, check_handler, closing_rounds, note_publish
 from ._client import Client, transport_of
 from ._consumer import AsyncConsumer, Consumer, Subscribing
 from ._delivery import Delivery
@@ -162,6 +162,7 @@ class Broker(_BaseBroker[Consumer]):
         line = _with_qos(with_options(encode_plain(data, headers, key), delay, ttl, dedup_id, retain), qos)
         limit = _limit(timeout)
         self._publisher.publish(topic, line, limit, limit)
+        note_publish()
 
     def subscribe(
         self,
@@ -229,7 +230,7 @@ class Broker(_BaseBroker[Consumer]):
     def close(self) -> None:
         """Closes all consumers, and fails the requests that wait for a reply."""
         with self._closing() as consumers:
-            for consumer in consumers:
+            for consumer in closing_rounds(consumers):
                 consumer._finish_backlog()
         for consumer in consumers:
             consumer.close()
@@ -275,6 +276,7 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
         """Like `Broker.publish`. Concurrent calls share requests, in order. A cancelled call may still publish."""
         line = _with_qos(with_options(encode_plain(data, headers, key), delay, ttl, dedup_id, retain), qos)
         await self._batching.publish(topic, line, _limit(timeout))
+        note_publish()
 
     def subscribe(
         self,
@@ -334,7 +336,7 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
     async def close(self) -> None:
         """Like `Broker.close`. It also waits for the publishes that this event loop has under way."""
         with self._closing() as consumers:
-            for consumer in consumers:
+            for consumer in closing_rounds(consumers):
                 await consumer._finish_backlog()
         for consumer in consumers:
             await consumer.close()

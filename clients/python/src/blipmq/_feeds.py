@@ -74,7 +74,7 @@ class Feed:
         return Gap(True, "a message expired while it waited for the program")
 
     def finish(self) -> bool:
-        """Ends the feed after the messages that stopping it would lose. Returns False if it has no such backlog."""
+        """Reads only the messages that stopping would lose, and marks their end. Returns False if none can be."""
         return False
 
     def notify(self) -> None:
