@@ -124,6 +124,7 @@ class ApplicationsTest(BrokerTest):
     def test_a_unit_test_builds_a_job(self):
         job = Job.of({"at": (1, 2)}, key="k", attempt=3)
         self.assertEqual((job.data, job.key, job.attempt, job.lost), ({"at": [1, 2]}, "k", 3, False))
+        self.assertEqual([job.failures, Job.of(1, attempt=4, failures=1).failures], [2, 1])
         self.assertEqual(Job.of(b"\xff").data, b"\xff")
 
     def test_a_token_reads_its_topic(self):

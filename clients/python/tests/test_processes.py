@@ -47,15 +47,17 @@ class ProcessTest(BrokerTest):
         program = """if True:
             import os, threading, time
             from blipmq import Queue
-            started = threading.Event()
+            assigned, started = threading.Event(), threading.Event()
 
             def handle(job):
+                assigned.wait()
                 started.set()
                 while not worker._stopping:
                     time.sleep(0.01)
                 return job.attempt
 
             worker = Queue(os.environ["QUEUE"]).work(handle)
+            assigned.set()
             started.wait()
         """
         worker = self.program("-c", program)
