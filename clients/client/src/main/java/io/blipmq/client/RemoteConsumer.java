@@ -213,6 +213,10 @@ final class RemoteConsumer implements StandardConsumer, WorkTracker<Delivery> {
   }
 
   private CompletableFuture<Void> sendExtension(Delivery delivery, Duration time) {
+    BlipException ended = unacked.ended();
+    if (ended != null) {
+      return CompletableFuture.failedFuture(ended);
+    }
     var reply = new PendingRequests.Reply(new CompletableFuture<>(), 0);
     List<Ranges> ranges = unacked.inFlight(List.of(delivery));
     if (ranges.isEmpty()) {

@@ -242,6 +242,11 @@ final class UnackedDeliveries {
     return future;
   }
 
+  /** Returns why the consumer has ended; null while it has not. */
+  synchronized @Nullable BlipException ended() {
+    return ended;
+  }
+
   /** Returns whether this attempt of a message is in flight. */
   synchronized boolean isInFlight(ClientFrame.Running delivery) {
     CursorState cursor = byName.get(new Name(delivery.topic(), delivery.partition()));

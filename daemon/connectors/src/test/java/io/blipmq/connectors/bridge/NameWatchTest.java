@@ -9,7 +9,6 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,7 +26,7 @@ final class NameWatchTest {
   private final BlockingQueue<Question> questions = new LinkedBlockingQueue<>();
 
   private record Question(
-      boolean again, Thread asker, CompletableFuture<Supplier<Optional<Boolean>>> answer) {}
+      boolean again, Thread asker, CompletableFuture<Supplier<Boolean>> answer) {}
 
   @BeforeEach
   void start() {
@@ -44,14 +43,14 @@ final class NameWatchTest {
     watch.start((BridgeClient<?, ?>) remote, ended, found::incrementAndGet);
   }
 
-  private Question answer(Question question, Optional<Boolean> shared) throws InterruptedException {
+  private Question answer(Question question, boolean shared) throws InterruptedException {
     watch.wake();
     question.answer().complete(() -> shared);
     return questions.take();
   }
 
   private void end(Question last) throws InterruptedException {
-    last.answer().complete(Optional::empty);
+    last.answer().complete(() -> false);
     ended.complete(null);
     assertThat(last.asker().join(LONG)).isTrue();
   }
@@ -62,13 +61,13 @@ final class NameWatchTest {
     assertThat(next.again()).isFalse();
     List<Integer> counts = new ArrayList<>();
     for (boolean shared : new boolean[] {false, true, true, false, true}) {
-      next = answer(next, Optional.of(shared));
+      next = answer(next, shared);
       assertThat(next.again()).isTrue();
       assertThat(warnings.current().containsKey("name-shared")).isEqualTo(shared);
       counts.add(found.get());
     }
     assertThat(counts).containsExactly(0, 1, 1, 1, 2);
-    end(answer(next, Optional.empty()));
+    end(answer(next, false));
     assertThat(warnings.current()).isEmpty();
   }
 
@@ -76,7 +75,7 @@ final class NameWatchTest {
   @Tag("slow")
   void asksAgainWithGrowingPausesEvenAfterAFailure() throws Exception {
     long start = System.nanoTime();
-    questions.take().answer().complete(() -> Optional.of(false));
+    questions.take().answer().complete(() -> false);
     questions
         .take()
         .answer()
