@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** FlatBuffers as docs/flatbuffers.md has them. */
+/** FlatBuffers as docs/protocols.md has them. */
 final class FlatBuffersConversationIT {
   private final RunningGateway server =
       RunningGateway.start(config ->

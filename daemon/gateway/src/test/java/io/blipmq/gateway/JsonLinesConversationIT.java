@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** JSON lines as docs/json-lines.md has them, byte for byte. */
+/** JSON lines as docs/protocols.md has them, byte for byte. */
 final class JsonLinesConversationIT {
   private final RunningGateway server = RunningGateway.start();
   private final Lines client = Lines.connect(server.port());

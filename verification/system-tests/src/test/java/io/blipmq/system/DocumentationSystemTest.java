@@ -147,10 +147,10 @@ final class DocumentationSystemTest {
             source
                 .replace("7878", String.valueOf(port))
                 .replace("\"data\"", "\"" + folder.resolve("data") + "\"");
-    assertThat(DocumentedJava.compile(ROOT.resolve("docs/embedding.md"), folder, adapt)).isEmpty();
+    assertThat(DocumentedJava.compile(ROOT.resolve("docs/bus.md"), folder, adapt)).isEmpty();
     FutureTask<Boolean> program =
         new FutureTask<>(() -> {
-          DocumentedJava.run(folder, 0);
+          DocumentedJava.run(folder, 3);
           return true;
         });
     Thread thread = Thread.ofPlatform().daemon().start(program);

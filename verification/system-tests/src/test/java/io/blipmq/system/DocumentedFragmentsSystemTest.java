@@ -114,8 +114,8 @@ final class DocumentedFragmentsSystemTest {
     CertificateFiles hub = CertificateFiles.make(folder, "localhost", "EC");
     Files.writeString(folder.resolve("blipmq.toml"), "[tls]\nrequired = true\n");
     run(
-        "embedding.md",
-        1,
+        "bus.md",
+        4,
         Map.of(
             "0.0.0.0:7878", address,
             "\"blipmq.toml\"", literal("blipmq.toml"),

@@ -1,5 +1,5 @@
 /**
- * The FlatBuffers protocol, as docs/flatbuffers.md describes it. One flat package; only {@link
+ * The FlatBuffers protocol, as docs/protocols.md describes it. One flat package; only {@link
  * io.blipmq.gateway.flatbuffers.FlatBuffersProtocol} is seen from outside.
  *
  * <pre>

@@ -1,5 +1,5 @@
 /**
- * The JSON lines protocol, as docs/json-lines.md describes it. One flat package; only {@link
+ * The JSON lines protocol, as docs/protocols.md describes it. One flat package; only {@link
  * io.blipmq.gateway.jsonlines.JsonLinesProtocol} is seen from outside.
  *
  * <pre>
