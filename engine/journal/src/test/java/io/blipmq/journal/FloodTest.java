@@ -9,6 +9,8 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Publishers that outrun the reclaiming of history: time passes only while they wait. */
@@ -116,6 +119,48 @@ final class FloodTest {
   }
 
   @ParameterizedTest
+  @EnumSource(QoS.class)
+  void theOrderOfPublicationHoldsAcrossTopics(QoS qos) {
+    var reader = at.subscribe("shop/#", SubscribeOptions.group("g").withPublicationOrder());
+    sendUntilOneWaits();
+    send("shop/a", Message.of("1".repeat(SIZE)), 0);
+    send("shop/b", Message.builder("2").qos(qos).build(), 0);
+    send("shop/a", Message.of("3"), 0);
+    send("shop/c", Message.builder("4").qos(qos).build(), 0);
+    awaitAnswers();
+    assertThat(refusals).isEmpty();
+    assertThat(at.poll(reader))
+        .map(got -> got.text().charAt(0))
+        .containsExactly('1', '2', '3', '4');
+    at.broker().checkInvariants();
+  }
+
+  @Test
+  void noShortcutOvertakesAMessageThatWaitsInAnotherTopic() {
+    BrokerTopic other = at.broker().topic("other");
+    Partition only = other.partitions().getFirst();
+    Message quick = Message.builder("q").qos(QoS.AT_MOST_ONCE).build();
+    sendUntilOneWaits();
+    assertThat(other.publishAtOnce(quick)).isFalse();
+    assertThat(other.publishAtOnce(only, List.of(quick, quick))).isFalse();
+    assertThat(other.tryPublish(only, Publication.of(List.of(Message.of("m"))), new Answer()))
+        .isFalse();
+    awaitAnswers();
+    assertThat(other.publishAtOnce(quick)).isTrue();
+  }
+
+  @Test
+  void aLongLineIsStoredWhole() {
+    sendUntilOneWaits();
+    Message quick = Message.builder("q").qos(QoS.AT_MOST_ONCE).build();
+    for (int i = 0; i < 10_000; i++) {
+      send("other", quick, 0);
+    }
+    assertThat(awaitAnswers()).isLessThan(Duration.ofSeconds(1));
+    assertThat(at.broker().topic("other").endOffset(0)).isEqualTo(10_000);
+  }
+
+  @ParameterizedTest
   @ValueSource(longs = {0, 1})
   void noDeadlineLetsHistoryRefuseAPublisher(long deadlineNanos) {
     for (int sent = 0; sent < 6 * LIMIT; sent += 4 * SIZE) {
@@ -174,7 +219,10 @@ final class FloodTest {
     send("small", Message.of("x".repeat(SIZE)), 0);
     send("small", Message.of("x".repeat(SIZE)), 0);
     assertThat(awaitAnswers()).isLessThan(Duration.ofSeconds(1));
-    assertThat(refusals).singleElement().asString().startsWith("QUEUE_FULL: topic small");
+    assertThat(refusals)
+        .singleElement()
+        .asString()
+        .startsWith("QUEUE_FULL: a subscription of small is full");
   }
 
   @Test

@@ -17,37 +17,76 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Like a sync, this wait is part of storing a message, so a publisher's deadline does not end
  * it. The log does, if it frees nothing for some seconds.
+ *
+ * <p>The order of publication holds across topics, so the whole broker has one line. While anybody
+ * waits, even a publication that needs no space joins it.
  */
 public final class LogRoom extends Timeout {
   private static final long STEP_NANOS = 20_000_000;
 
+  /** After this many publications, the other timers get a turn. */
+  private static final int MAX_PASSED = 4_096;
+
+  /** Partitions whose first publisher has already waited for its topic. They precede the line. */
   @GuardedBy("this")
   private final Set<Partition> waiting = new LinkedHashSet<>();
 
-  /** Each stays here until it has been passed on, so that no later one overtakes it. */
   @GuardedBy("this")
-  private final Queue<Deferred> delayed = new ArrayDeque<>();
+  private final Queue<Deferred> line = new ArrayDeque<>();
 
   @GuardedBy("this")
   private boolean scheduled;
 
-  /** Held while delayed messages are passed on. */
+  /** Held while publications are passed on. */
   private final Object passing = new Object();
+
+  /** Whether anybody waits, or is just being passed on. Written under the monitor. */
+  private volatile boolean occupied;
 
   private volatile Runnable freeSpace = () -> {};
   private volatile boolean closed;
 
-  /** A delayed message that waits. Its bytes are charged to the memory budget. */
-  private record Deferred(EngineServices services, long bytes, Runnable publish) {}
+  /** A publication in the line. Its bytes are charged to the memory budget. */
+  private record Deferred(
+      EngineServices services, Publication publication, long bytes, Runnable publish) {}
 
   /** Sets the step that frees space. It runs on the timer's thread. */
   public void freeSpaceWith(Runnable step) {
     freeSpace = step;
   }
 
-  /** Returns whether a publication should wait; if so, its partition soon gets another turn. */
+  /** Whether anybody waits, so that every new publication has to. */
+  boolean isOccupied() {
+    return occupied;
+  }
+
+  /** Returns whether a new publication has to join the line. */
+  boolean mustWait(EngineServices services, Publication publication, long bytes) {
+    return occupied || lacksRoom(services, publication, bytes);
+  }
+
+  /**
+   * Adds a publication that has been charged to the memory budget; false if nobody may wait any
+   * more. In its turn, {@code publish} runs without a partition's lock.
+   */
+  boolean join(EngineServices services, Publication publication, long bytes, Runnable publish) {
+    synchronized (this) {
+      if (closed) {
+        return false;
+      }
+      line.add(new Deferred(services, publication, bytes, publish));
+      occupied = true;
+    }
+    scheduleStep(services, STEP_NANOS);
+    return true;
+  }
+
+  /**
+   * Returns whether a publication that has waited for its topic should wait for the log too; if so,
+   * its partition soon gets another turn.
+   */
   boolean holds(Partition partition, Publication publication, long bytes) {
-    if (!isLimited(partition.services(), publication) || !makesRoom(partition.services(), bytes)) {
+    if (!lacksRoom(partition.services(), publication, bytes)) {
       return false;
     }
     synchronized (this) {
@@ -55,24 +94,29 @@ public final class LogRoom extends Timeout {
         return false;
       }
       waiting.add(partition);
+      occupied = true;
     }
-    scheduleStep(partition.services());
+    scheduleStep(partition.services(), STEP_NANOS);
     return true;
   }
 
   /** Runs the publishing of a delayed message, at once or when the log has room for it. */
   void admitDelayed(EngineServices services, Publication publication, Runnable publish) {
     long bytes = publication.memoryBytes();
-    boolean waits =
-        isLimited(services, publication) && (hasDelayed() || makesRoom(services, bytes));
-    if (waits && services.takeMemoryForDelayed(bytes)) {
-      if (add(new Deferred(services, bytes, publish))) {
-        scheduleStep(services);
-        return;
+    if (isLimited(services, publication)
+        && mustWait(services, publication, bytes)
+        && services.takeMemoryForDelayed(bytes)) {
+      Runnable uncharged =
+          () -> {
+            services.budget().releaseMessages(bytes);
+            publish.run();
+          };
+      if (!join(services, publication, bytes, uncharged)) {
+        uncharged.run();
       }
-      services.budget().releaseMessages(bytes);
+    } else {
+      publish.run();
     }
-    publish.run();
   }
 
   private static boolean isLimited(EngineServices services, Publication publication) {
@@ -82,72 +126,84 @@ public final class LogRoom extends Timeout {
         && !LogRecord.Publish.areResent(publication.messages());
   }
 
-  private boolean makesRoom(EngineServices services, long bytes) {
-    return !closed && services.log().orElseThrow().makesRoomFor(bytes);
+  private boolean lacksRoom(EngineServices services, Publication publication, long bytes) {
+    return isLimited(services, publication)
+        && !closed
+        && services.log().orElseThrow().makesRoomFor(bytes);
   }
 
-  private synchronized boolean hasDelayed() {
-    return !delayed.isEmpty();
-  }
-
-  private synchronized boolean add(Deferred one) {
-    return !closed && delayed.add(one);
-  }
-
-  private synchronized @Nullable Deferred firstDelayed() {
-    return delayed.peek();
-  }
-
-  private void scheduleStep(EngineServices services) {
+  private void scheduleStep(EngineServices services, long afterNanos) {
     synchronized (this) {
       if (scheduled) {
         return;
       }
       scheduled = true;
     }
-    services.timers().schedule(this, services.nanos() + STEP_NANOS);
+    services.timers().schedule(this, services.nanos() + afterNanos);
   }
 
-  private synchronized List<Partition> takeAll() {
+  private synchronized List<Partition> takeWaiting() {
     List<Partition> all = List.copyOf(waiting);
     waiting.clear();
-    scheduled = false;
     return all;
   }
 
-  private void admitWaiting() {
-    takeAll().forEach(Partition::roomMade);
-    synchronized (passing) {
-      for (Deferred first = firstDelayed(); first != null; first = firstDelayed()) {
-        if (makesRoom(first.services(), first.bytes())) {
-          scheduleStep(first.services());
-          return;
-        }
-        pass(first);
-      }
-    }
+  /** Returns the publication whose turn it is, or null; notes when nobody waits any more. */
+  private synchronized @Nullable Deferred next() {
+    occupied = !waiting.isEmpty() || !line.isEmpty();
+    return waiting.isEmpty() ? line.peek() : null;
   }
 
-  private void pass(Deferred first) {
-    first.services().budget().releaseMessages(first.bytes());
-    try {
-      first.publish().run();
-    } finally {
-      synchronized (this) {
-        delayed.remove();
+  /** Passes on the publications that have room; returns false if it stopped at {@code most}. */
+  private boolean admitWaiting(int most) {
+    synchronized (passing) {
+      takeWaiting().forEach(Partition::roomMade);
+      for (int passed = 0; passed < most; passed++) {
+        Deferred first = next();
+        if (first == null || lacksRoom(first.services(), first.publication(), first.bytes())) {
+          return true;
+        }
+        synchronized (this) {
+          line.remove();
+        }
+        first.publish().run();
       }
+      return false;
     }
   }
 
   /** Passes all waiting publications on to the log, because no timer will fire for them. */
   public void close() {
-    closed = true;
-    admitWaiting();
+    synchronized (this) {
+      closed = true;
+    }
+    admitWaiting(Integer.MAX_VALUE);
   }
 
   @Override
   protected void fire() {
-    admitWaiting();
-    freeSpace.run();
+    boolean finished = false;
+    try {
+      finished = admitWaiting(MAX_PASSED);
+    } finally {
+      endStep(finished ? STEP_NANOS : 0);
+    }
+    if (finished) {
+      freeSpace.run();
+    }
+  }
+
+  /** Schedules another step if anybody still waits. */
+  private void endStep(long pauseNanos) {
+    EngineServices services;
+    synchronized (this) {
+      scheduled = false;
+      Deferred first = next();
+      if (!occupied) {
+        return;
+      }
+      services = first == null ? waiting.iterator().next().services() : first.services();
+    }
+    scheduleStep(services, pauseNanos);
   }
 }

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The publications that wait for room in a partition or in the log, and the time since which it
- * refuses others. A partition gets one when it first holds a publisher back. Shares the partition's
- * lock.
+ * The publications that wait for room in a partition, and then perhaps in the log, and the time
+ * since which it refuses others. A partition gets one when it first holds a publisher back. Shares
+ * the partition's lock.
  */
 final class PublisherQueue {
   /** How often an overdue publication checks whether it still waits only for the log. */
@@ -39,11 +39,12 @@ final class PublisherQueue {
     private final Publication publication;
     private final PublishListener listener;
     private final long cost;
-    private final long sinceNanos = services.nanos();
+    private final long sinceNanos;
     private boolean admitted;
     private long outcome;
 
-    Waiting(Publication publication, PublishListener listener, long cost) {
+    Waiting(Publication publication, PublishListener listener, long cost, long sinceNanos) {
+      this.sinceNanos = sinceNanos;
       this.publication = publication;
       this.listener = listener;
       this.cost = cost;
@@ -67,17 +68,12 @@ final class PublisherQueue {
   }
 
   /** Queues a publication until it fits, or until its deadline. Requires the lock. */
-  void add(Publication publication, PublishListener listener, long cost) {
-    var waits = new Waiting(publication, listener, cost);
+  void add(Publication publication, PublishListener listener, long cost, long waitedNanos) {
+    long now = services.nanos();
+    var waits = new Waiting(publication, listener, cost, now - waitedNanos);
     waiting.add(waits);
     empty = false;
-    services.timers().schedule(waits, waits.sinceNanos + publication.deadlineNanos());
-  }
-
-  /** Queues the first publication, which {@link LogRoom} holds. Requires the lock. */
-  void addForLog(Publication publication, PublishListener listener, long cost) {
-    waitsForLog = true;
-    add(publication, listener, cost);
+    services.timers().schedule(waits, now + publication.deadlineNanos());
   }
 
   boolean waitsForLog() {
