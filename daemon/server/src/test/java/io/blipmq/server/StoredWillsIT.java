@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.server.config.ApiKeys;
+import io.blipmq.server.config.PasswordHash;
 import io.blipmq.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A stored will is published only while its key or password lasts. Each sample has the retained
- * wills of the same four clients; release 1.7.0 wrote the one without credentials. {@code
+ * A stored will is published only while its key or user lasts. Each sample has the retained wills
+ * of the same four clients; release 1.7.0 wrote the one without credentials. {@code
  * -Dblipmq.fixture=write} writes the other if it is missing; never replace them.
  */
 final class StoredWillsIT {
@@ -42,7 +43,12 @@ final class StoredWillsIT {
 
   private BlipServer start(List<String> unnamed, String named, String shortKey, String hash)
       throws Exception {
-    Path passwords = Files.writeString(folder.resolve("passwords"), "user:" + hash + "\n");
+    return startWithUser(unnamed, named, shortKey, "user:" + hash);
+  }
+
+  private BlipServer startWithUser(List<String> unnamed, String named, String shortKey, String user)
+      throws Exception {
+    Path passwords = Files.writeString(folder.resolve("passwords"), user + "\n");
     String toml =
         """
         [auth]
@@ -75,18 +81,33 @@ final class StoredWillsIT {
   /** Connects with MQTT 3.1.1, and a retained will on {@code gone/NAME}. */
   private static RawClient connect(BlipServer server, String name, String password)
       throws IOException {
+    return connect(server, name, password, text("gone/" + name) + text("offline"));
+  }
+
+  private static RawClient connect(BlipServer server, String name, String password, String will)
+      throws IOException {
     var client = new RawClient(server.port());
+    String flags = will.isEmpty() ? "\302" : "\346";
     String body =
-        text("MQTT")
-            + "\4\346\0\0"
-            + text(name)
-            + text("gone/" + name)
-            + text("offline")
-            + text(name)
-            + text(password);
+        text("MQTT") + "\4" + flags + "\0\0" + text(name) + will + text(name) + text(password);
     client.write("\20" + (char) body.length() + body);
     assertThat(client.readText(4)).as("CONNACK of " + name).isEqualTo(" \2\0\0");
     return client;
+  }
+
+  /** Connects with MQTT 5, and goes away; its session and the delay of its will last an hour. */
+  private static void leaveDelayedWill(BlipServer server, String name, String password)
+      throws Exception {
+    String hour = "\0\0\16\20";
+    String session = "\5\21" + hour + text(name);
+    String will = "\5\30" + hour + text("gone/" + name) + text("offline");
+    String body = text("MQTT") + "\5\346\0\0" + session + will + text(name) + text(password);
+    try (var client = new RawClient(server.port())) {
+      client.write("\20" + (char) body.length() + body);
+      assertThat(client.readText(4)).as("CONNACK of " + name).startsWith(" ").endsWith("\0\0");
+    }
+    var api = new ApiClient(server.port(), ADMIN);
+    await().until(() -> !api.get("sessions").toString().contains("\"connected\":true"));
   }
 
   /** Stops a broker while the four clients are connected. */
@@ -122,11 +143,41 @@ final class StoredWillsIT {
   }
 
   @Test
-  void aChangedSecretEndsItsWill() throws Exception {
+  void aPasswordThatIsHashedAnewKeepsItsWill() throws Exception {
     storeWills();
-    assertThat(
-            published(
-                start(List.of(ADMIN, UNNAMED + "2"), NAMED + "2", SHORT + "2", OTHER_HASH), 0))
+    assertThat(published(start(List.of(ADMIN, UNNAMED), NAMED, SHORT, OTHER_HASH), 4))
+        .contains("user");
+  }
+
+  @Test
+  void theSampleKeepsTheWillOfAPasswordThatIsHashedAnew() throws Exception {
+    SampleBroker.copySegments(SAMPLE, folder.resolve("wal"));
+    assertThat(published(start(List.of(ADMIN), NAMED + "2", SHORT + "2", OTHER_HASH), 1))
+        .containsExactly("user");
+  }
+
+  @Test
+  void aReloadEndsTheDelayedWillOfAChangedPasswordForGood() throws Exception {
+    try (BlipServer server = startUnchanged()) {
+      leaveDelayedWill(server, "user", "secret");
+      leaveDelayedWill(server, "named", NAMED);
+      Files.writeString(folder.resolve("passwords"), PasswordHash.line("user", "changed"));
+      server.reload();
+    }
+    try (BlipServer server = startUnchanged()) {
+      // A new session ends the old one, and with it the delay of its will.
+      connect(server, "user", "secret", "").close();
+      connect(server, "named", NAMED, "").close();
+      assertThat(await().until(() -> retained(server), all -> all.contains("named")))
+          .containsExactly("named");
+    }
+  }
+
+  @Test
+  void aChangedKeyOrARemovedUserEndsItsWill() throws Exception {
+    storeWills();
+    List<String> unnamed = List.of(ADMIN, UNNAMED + "2");
+    assertThat(published(startWithUser(unnamed, NAMED + "2", SHORT + "2", "other:" + HASH), 0))
         .isEmpty();
     assertThat(published(startUnchanged(), 0)).doesNotContain("unnamed", "named", "user");
   }

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -35,6 +36,7 @@ final class LoginChangesSystemTest {
 
   @Test
   @Tag("slow")
+  @Timeout(300) // each wait has a limit of its own
   void throughAFollower() throws Exception {
     run(true);
   }
@@ -46,6 +48,22 @@ final class LoginChangesSystemTest {
       aDelayedWillEndsWithItsKey(site, backend);
       aMistakeGrantsNothing(site);
       fromPasswordToCertificate(site);
+      if (clustered) {
+        aWillOutlivesAFailover(site, backend);
+      }
+    }
+  }
+
+  private static void aWillOutlivesAFailover(LoginSite site, BlipMQ backend) throws Exception {
+    site.reload(ACL, "valve");
+    withWill(site, "valve");
+    try (Consumer state = backend.topic("state/valve").subscribe("monitor")) {
+      // This follows the will in the log, so a majority has both.
+      backend.topic("other").publish("stored");
+
+      site.failOverToAnotherHash("valve");
+
+      assertThat(state.receive(LONG).orElseThrow().text()).isEqualTo("valve is offline");
     }
   }
 

@@ -33,6 +33,11 @@ final class LoginSite implements AutoCloseable {
       ":$7$101$dHdlbHZlIGJ5dGVz$"
           + "v/lj6L3NtZzRH+EyeyPkX06ZV2hBBVZqta7rtt0tD+UEtFehuQLthWWy1s9ZSdmRV5IZqoUymx/Udzry8Wtupw==";
 
+  /** The same password with another salt. */
+  private static final String SECRET_ANEW =
+      ":$6$b3RoZXItc2FsdC0y$"
+          + "5u5rU6aGiwNfES10NE/C2Y8ekai+rxXOBShMX11+CaeeUwkHsbDv9A3C0ZlkRX38DyKKkmnYxFQiZXnpGIJXrg==";
+
   private static final String KEYS =
       "name=acme;key=acme-key;publish=quotes/#;subscribe=replies,"
           + "name=globex;key=globex-key;publish=quotes/#;subscribe=replies";
@@ -54,7 +59,10 @@ final class LoginSite implements AutoCloseable {
     Files.writeString(folder.resolve("acl"), "");
     if (clustered) {
       RunningCluster cluster = new RunningCluster(folder, 3);
-      cluster.names().forEach(name -> configure(cluster.node(name), acl));
+      cluster
+          .names()
+          .forEach(name ->
+              configure(cluster.node(name), acl).with("BLIPMQ_CLUSTER_WILL_GRACE_MS", "100"));
       leader = cluster.node(cluster.start().leader());
       entrance = cluster.node(cluster.follower());
     } else {
@@ -97,10 +105,25 @@ final class LoginSite implements AutoCloseable {
     Files.writeString(folder.resolve("acl"), acl);
     Files.write(folder.resolve("passwd"), List.of(users).stream().map(u -> u + SECRET).toList());
     for (Daemon node : nodes) {
-      long before = reloads(node);
-      assertThat(Programs.runs("sh", "-c", "kill -HUP " + node.process().pid())).isTrue();
-      await().until(() -> reloads(node) > before);
+      reload(node);
     }
+  }
+
+  private static void reload(Daemon node) throws Exception {
+    long before = reloads(node);
+    assertThat(Programs.runs("sh", "-c", "kill -HUP " + node.process().pid())).isTrue();
+    await().until(() -> reloads(node) > before);
+  }
+
+  /** Gives the followers another hash of a user's password, and kills the leader. */
+  void failOverToAnotherHash(String user) throws Exception {
+    Files.writeString(folder.resolve("passwd"), user + SECRET_ANEW);
+    for (Daemon node : nodes) {
+      if (!node.equals(leader)) {
+        reload(node);
+      }
+    }
+    leader.process().destroyForcibly().onExit().join();
   }
 
   private static long reloads(Daemon node) {

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of all listeners, the oldest first. Any thread. */
@@ -35,6 +36,7 @@ public final class Connections {
   private final boolean evictsOldest;
   private final GatewayStats stats;
   private volatile CertificatePath.Trust trust = CertificatePath.Trust.NONE;
+  private volatile Consumer<LoginReview> reviewed = review -> {};
   private long last;
 
   /**
@@ -147,6 +149,12 @@ public final class Connections {
       ChannelExecutor.of(ofLoop.getFirst())
           .submit(() -> ofLoop.forEach(channel -> review(review, channel)));
     }
+    reviewed.accept(review);
+  }
+
+  /** Sets the listener that applies each review to what closed connections have left behind. */
+  public void whenReviewed(Consumer<LoginReview> listener) {
+    reviewed = listener;
   }
 
   /** Sets the listeners' authorities and revocation lists, before a protocol is opened. */

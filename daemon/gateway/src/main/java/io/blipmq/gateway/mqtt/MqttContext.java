@@ -23,6 +23,7 @@ record MqttContext(
     MqttContext mqttContext =
         new MqttContext(
             services, config, store, sessions, groups, wills, systemTopics, new SharedRoutes());
+    services.connections().whenReviewed(wills::review);
     // Wills come first, because sessions that have expired in the meantime trigger theirs.
     wills.recover(config.willGrace());
     services.broker().protocolState().housekeeping(sessions::recover);

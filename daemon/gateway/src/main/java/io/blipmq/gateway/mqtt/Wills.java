@@ -18,6 +18,7 @@ import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.auth.BrokerSecret;
 import io.blipmq.gateway.connection.auth.Credential;
 import io.blipmq.gateway.connection.auth.Credentials;
+import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,6 +84,32 @@ final class Wills {
         : Credential.parse(text)
             .map(credentials::isValid)
             .orElseGet(() -> CompletableFuture.completedFuture(false));
+  }
+
+  /**
+   * Discards the wills of the users whose passwords a reload has ended. Their credentials cannot
+   * show that later.
+   */
+  void review(LoginReview review) {
+    table
+        .entries()
+        .forEach((clientId, will) -> {
+          Optional<Principal> user =
+              will.headers()
+                  .get(CREDENTIAL)
+                  .flatMap(Credential::parse)
+                  .map(Credential::name)
+                  .or(() -> will.headers().get(PRINCIPAL))
+                  .map(name -> new Principal(name, Permissions.NONE))
+                  .filter(Principal::isUser);
+          if (user.isPresent() && review.permissions(user.get(), clientId).isEmpty()) {
+            if (waiting.containsKey(clientId)) {
+              // The end of an open connection is reported by itself.
+              publish(clientId, will, false);
+            }
+            published(clientId, will);
+          }
+        });
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.auth.Secret;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -94,11 +93,6 @@ public final class PasswordHash {
                 ? "only password hashes that begin with $6$ or $7$ are supported"
                 : "the password is not hashed";
     throw new BlipException.InvalidRequest(problem + "; make a hash with: blipmq passwd USER");
-  }
-
-  /** No guess can be tested without the random salt, which only the configuration has. */
-  public Secret secret() {
-    return new Secret(text, false);
   }
 
   int iterations() {

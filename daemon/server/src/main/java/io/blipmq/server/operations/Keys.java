@@ -161,11 +161,8 @@ public final class Keys implements Authenticator {
 
   @Override
   public List<Secret> secrets(String name) {
-    return users
-        .secret(name)
-        .or(() ->
-            Optional.ofNullable(digests.get(name)).map(one -> new Secret(one.toString(), false)))
-        .map(List::of)
+    return Optional.ofNullable(digests.get(name))
+        .map(one -> List.of(new Secret(one.toString(), false)))
         .orElseGet(() -> configured.secrets(name));
   }
 

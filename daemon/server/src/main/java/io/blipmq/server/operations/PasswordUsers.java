@@ -5,7 +5,6 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
-import io.blipmq.gateway.connection.auth.Secret;
 import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
 import io.blipmq.server.config.ConfigException;
@@ -101,14 +100,6 @@ public final class PasswordUsers implements Users {
     return list.anonymous()
         .filter(rules -> principalName.equals(Principal.ANYONE.name()))
         .map(rules -> new Principal(principalName, rules.resolve("", clientId)));
-  }
-
-  @Override
-  public Optional<Secret> secret(String principalName) {
-    return Optional.of(principalName)
-        .filter(name -> name.startsWith(Principal.USER_PREFIX))
-        .map(name -> list.users().get(name.substring(Principal.USER_PREFIX.length())))
-        .map(user -> user.hash().secret());
   }
 
   @Override

@@ -51,8 +51,8 @@ public interface Authenticator {
   }
 
   /**
-   * Returns the key or password of the principal with this name, and then those that may have had
-   * this name at an earlier start.
+   * Returns the key of the principal with this name, and then those that may have had this name at
+   * an earlier start.
    */
   default List<Secret> secrets(String name) {
     return List.of();

@@ -10,7 +10,7 @@ import java.util.Optional;
  * spaces. An absent component is empty, and the flag is 0 or 1.
  *
  * @param expiresMillis when the login's token expires, since 1970; 0 without a token
- * @param fingerprint of the key or the password; empty if the login had neither
+ * @param fingerprint of the key; empty without one, and ignored for a user
  * @param rootKnown whether the node that recorded this trusted the certificate's root. If not, only
  *     the node that relayed the client did.
  * @param name the principal's name
@@ -43,9 +43,14 @@ public record Credential(
     }
   }
 
-  /** Returns whether anything but the loss of its name or its permissions can end the login. */
+  /** Returns whether the login had a password. */
+  public boolean isUser() {
+    return name.startsWith(Principal.USER_PREFIX);
+  }
+
+  /** Returns whether the login rested on a token, a key, a password or a certificate. */
   public boolean canEnd() {
-    return expiresMillis != 0 || !fingerprint.isEmpty() || certificate.isPresent();
+    return isUser() || expiresMillis != 0 || !fingerprint.isEmpty() || certificate.isPresent();
   }
 
   public String text() {

@@ -23,6 +23,9 @@ import javax.crypto.spec.PBEKeySpec;
  * <p>A fingerprint is stored beside the salt. That of a guessable secret therefore costs as much as
  * a password hash, and is computed once, in the background. All other results are complete at once.
  * A change of the algorithms or their constants needs a new version of the credential.
+ *
+ * <p>A password has no fingerprint, because its hash also changes with a new salt. Its credential
+ * lasts as long as its user.
  */
 public final class Credentials {
   private static final int ITERATIONS = 210_000;
@@ -68,6 +71,9 @@ public final class Credentials {
             .filter(path -> hasEnded(path, credential.rootKnown(), now))
             .isPresent()) {
       return completedFuture(false);
+    }
+    if (credential.isUser()) {
+      return completedFuture(authenticator.users().named(credential.name(), "").isPresent());
     }
     CompletableFuture<Boolean> found = completedFuture(credential.fingerprint().isEmpty());
     for (Secret secret : authenticator.secrets(credential.name())) {

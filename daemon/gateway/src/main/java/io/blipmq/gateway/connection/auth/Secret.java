@@ -1,7 +1,7 @@
 package io.blipmq.gateway.connection.auth;
 
 /**
- * A key or a password, in the form that the broker holds. The string form omits it.
+ * An API key, in the form that the broker holds. The string form omits it.
  *
  * @param digest changes whenever the secret does
  * @param guessable whether the digest is cheap to compute from a secret that may be weak

@@ -41,9 +41,4 @@ public interface Users {
    * Empty for the name of an API key.
    */
   Optional<Principal> named(String principalName, String clientId);
-
-  /** Returns the password of the principal with this name; empty unless it is a user. */
-  default Optional<Secret> secret(String principalName) {
-    return Optional.empty();
-  }
 }
