@@ -97,9 +97,13 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
       return new Confirmation(partition.index(), offset, 1, Durability.MEMORY);
     }
     Confirmed answer = new Confirmed(false);
-    long waitNanos = LogThread.mayWait() ? deadlineNanos : 0;
-    topic.publish(partition, publication(List.of(message), waitNanos), answer);
+    topic.publish(partition, publication(List.of(message), blocking(deadlineNanos)), answer);
     return answer.await();
+  }
+
+  /** Returns the deadline of a blocking call: a thread that may not wait leaves nothing queued. */
+  private static long blocking(long waitNanos) {
+    return LogThread.mayWait() ? waitNanos : Publication.AT_ONCE;
   }
 
   /** The broker keeps the payload, and the caller may fill its array again. */
@@ -112,7 +116,7 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
   public PublishResult tryPublish(Message message) throws InterruptedException {
     checkMayConfirm(message);
     Tried answer = new Tried();
-    publish(List.of(message.forPublishing()), 0, answer);
+    publish(List.of(message.forPublishing()), blocking(0), answer);
     return answer.await();
   }
 

@@ -16,7 +16,8 @@ import java.util.function.Predicate;
  * change.
  *
  * @param atLeast the minimum durability of a QoS 1 confirmation
- * @param deadlineNanos how long it may wait for room in its topic; 0 if it may not
+ * @param deadlineNanos how long it may wait for room in its topic; 0 if it may not. Unless it is
+ *     {@link #AT_ONCE}, it still waits while the log frees space.
  * @param producer the sender's id; 0 if retries need no deduplication
  * @param sequence the producer's increasing number for this publication
  * @param routing how the partition is chosen
@@ -35,6 +36,9 @@ public record Publication(
     boolean retains) {
   /** How long a publication waits for room unless its publisher says otherwise. */
   public static final long DEADLINE_NANOS = PublishOptions.defaults().deadline().toNanos();
+
+  /** The deadline of a memory-only publication that is answered before the call returns. */
+  public static final long AT_ONCE = -1;
 
   /** The lowest bits of a sequence say which part of a producer's batch it is. */
   static final int PART_BITS = 16;
