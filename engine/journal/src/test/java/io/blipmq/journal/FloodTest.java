@@ -2,13 +2,18 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.PublishResult;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.Topic;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.embedded.EmbeddedBroker;
+import io.blipmq.core.port.LogThread;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -16,6 +21,8 @@ import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -116,6 +123,36 @@ final class FloodTest {
     assertThat(second.offset).isEqualTo(first.offset + 1);
     assertThat(third.offset).isEqualTo(first.offset + 2);
     assertThat(refusals).isEmpty();
+  }
+
+  /** Runs a call as a callback on the journal's thread would. */
+  private static <T> FutureTask<T> onLogThread(Callable<T> call) throws InterruptedException {
+    var task = new FutureTask<>(call);
+    var thread = new LogThread("callback", task);
+    thread.start();
+    thread.join();
+    return task;
+  }
+
+  @Test
+  void aThreadThatMayNotWaitIsRefusedAndPublishesNothing() throws Exception {
+    Topic topic = new EmbeddedBroker(at.broker()).topic("import");
+    Message quick = Message.builder("q").qos(QoS.AT_MOST_ONCE).build();
+    Answer first = sendUntilOneWaits();
+
+    var published = onLogThread(() -> topic.publish(quick));
+    var tried = onLogThread(() -> topic.tryPublish(quick));
+    awaitAnswers();
+
+    assertThat(onLogThread(() -> topic.publish(quick)).get().offset()).isEqualTo(first.offset + 1);
+    assertThat(published.exceptionNow())
+        .isInstanceOf(BlipException.QueueFull.class)
+        .hasMessageContainingAll("the journal is freeing space", "publishAsync");
+    assertThat(tried.get())
+        .isInstanceOfSatisfying(
+            PublishResult.Refused.class,
+            refused -> assertThat(refused.code()).isEqualTo(ErrorCode.QUEUE_FULL));
+    at.broker().checkInvariants();
   }
 
   @ParameterizedTest
