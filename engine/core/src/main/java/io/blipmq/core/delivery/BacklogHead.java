@@ -161,7 +161,7 @@ final class BacklogHead implements PacedReads.Task {
     }
     Partition partition = cursor.partition;
     Chunk chunks = partition.chunks(page);
-    long end = Math.min(firstLost(position, page.nextOffset()), firstRetired(from, page));
+    long end = Math.min(partition.firstLost(position, page.nextOffset()), firstRetired(from, page));
     if (end < page.nextOffset()) {
       chunks = partition.chunks(page.slice(from, end, 0, Integer.MAX_VALUE));
     }
@@ -175,21 +175,6 @@ final class BacklogHead implements PacedReads.Task {
     if (cursor.position > position) {
       cursor.subscription.checkReady(cursor);
     }
-  }
-
-  /** Returns the first offset of a range that damage has taken, or the range's end. */
-  private long firstLost(long from, long to) {
-    long whole = from;
-    long end = to;
-    while (whole < end && cursor.partition.countLost(whole, end) > 0) {
-      long middle = whole + (end - whole) / 2;
-      if (cursor.partition.countLost(whole, middle + 1) > 0) {
-        end = middle;
-      } else {
-        whole = middle + 1;
-      }
-    }
-    return end;
   }
 
   /**

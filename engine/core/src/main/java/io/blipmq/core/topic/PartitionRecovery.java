@@ -30,6 +30,9 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   /** The TTLs of the messages before this offset were derived from the wall clock. */
   private long recoveredEnd;
 
+  /** The end offset that the log has shown, by a message or by a state. */
+  private long replayedEnd;
+
   /** Whether the log does not show yet where the offsets after the last restart begin. */
   private volatile boolean restartUnrecorded;
 
@@ -45,6 +48,11 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   /** Returns the highest end offset that a checkpoint has recorded. Requires the lock. */
   long checkpointed() {
     return checkpointed;
+  }
+
+  /** Returns the offset before which every message has come from the log. Requires the lock. */
+  long replayedEnd() {
+    return replayedEnd;
   }
 
   /**
@@ -179,6 +187,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
       chain.counted(messages.size(), false);
       partition.show(chain.next());
       recoveredEnd = chain.next();
+      replayedEnd = chain.next();
       restartUnrecorded = true;
     });
     if (chain.rolled()) {
@@ -215,6 +224,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         chain.times().restore(state.creationTimes());
       }
       chain.times().restarted(true);
+      replayedEnd = chain.next();
       restartUnrecorded = true;
       restored = true;
     });

@@ -183,18 +183,32 @@ final class StretchScan implements PacedReads.Task {
       Message message = page.message(i);
       long rest = chain.bytes() - cutBytes - message.memoryBytes();
       if (!old.test(message.visibleMillis()) && (maxBytes == 0 || rest < maxBytes)) {
+        passFreed(page.offset(i));
         return end(message.visibleMillis(), message.memoryBytes());
       }
       cut = page.offset(i) + 1;
       cutBytes += message.memoryBytes();
     }
     if (next >= stretch.to()) {
+      passFreed(stretch.to());
       return end(stretch.toMillis(), 0);
     }
     if (exact) {
       history.moveTo(cut);
     }
     return true;
+  }
+
+  /**
+   * Moves the cut over the offsets that the log lacks before this one. The log frees what a
+   * retention has removed, and a crash can bring back an earlier first offset. Damaged messages may
+   * still be repaired, and a reader may still hold QoS 0 messages of this run, so both stay.
+   */
+  private void passFreed(long before) {
+    long end = Math.min(before, partition.recovery().replayedEnd());
+    if (exact && cut < end) {
+      cut = partition.firstLost(cut, end);
+    }
   }
 
   private boolean end(long firstMillis, int firstBytes) {

@@ -247,6 +247,40 @@ final class RetentionStepTest extends BacklogFixture {
     assertThat(kept()).isEqualTo(1_000);
   }
 
+  /** Restarts from a checkpoint that is older than the log's freeing of the first messages. */
+  private void restartWithout(int freed) {
+    restart(RetentionStepTest::onlyTheFirst);
+    List<LogRecord> records = new ArrayList<>(log().records());
+    records.removeIf(one -> one instanceof LogRecord.Publish sent && sent.firstOffset() < freed);
+    engine = Engine.on(small(), new MemoryLog(records).crashAfterCheckpoint(), engine.time);
+  }
+
+  @ParameterizedTest(name = "damaged: {0}")
+  @ValueSource(booleans = {false, true})
+  void messagesFreedBeforeACrashLeaveARetentionByBytes(boolean damaged) {
+    create(keeping(100_000, Duration.ZERO));
+    add(5_000);
+    restartWithout(4_000);
+    if (damaged) {
+      partition().lost(3_990, 4_000);
+    }
+    engine.broker.admin().alter(TOPIC, keeping(1_000, Duration.ZERO));
+    rounds();
+    assertThat(kept()).isEqualTo(damaged ? 1_010 : 1_000);
+  }
+
+  @Test
+  void messagesFreedBeforeACrashLeaveARetentionByAge() {
+    create(keeping(0, HOUR.multipliedBy(16)));
+    add(8);
+    engine.advance(HOUR.multipliedBy(10));
+    add(2);
+    restartWithout(8);
+    engine.advance(HOUR.multipliedBy(10));
+    rounds();
+    assertThat(kept()).isEqualTo(2);
+  }
+
   @Test
   void aRetentionThatIsSetAfterARestartKeepsItsBytes() {
     add(70);
