@@ -129,7 +129,7 @@ class StorageFaultsSystemTest {
       assertThat(get(broker, "/healthz").body())
           .contains("\"status\":\"degraded\"", "\"healthy\":false", "max_bytes");
       assertThat(get(broker, "/metrics").body())
-          .contains("\nwal_healthy 0", "\nwal_limit_bytes 8388608");
+          .contains("\nblipmq_wal_healthy 0", "\nblipmq_wal_limit_bytes 8388608");
       awaitPinned(broker);
 
       settle(slow, stored);
@@ -142,7 +142,7 @@ class StorageFaultsSystemTest {
           .atMost(Duration.ofSeconds(20))
           .pollInterval(Duration.ofMillis(100))
           .untilAsserted(() -> assertThat(get(broker, "/readyz").statusCode()).isEqualTo(200));
-      assertThat(get(broker, "/metrics").body()).contains("\nwal_healthy 1");
+      assertThat(get(broker, "/metrics").body()).contains("\nblipmq_wal_healthy 1");
     }
   }
 
