@@ -60,6 +60,8 @@ final class Crowd implements AutoCloseable {
             .repeat(repeats)
             .substring(0, all.length() * repeats - heldBackBytes)
             .getBytes(ISO_8859_1);
+    // On a slow machine, the logins outlast the time limit for an idle connection.
+    broker.disconnect();
     for (int count = 0; count < clients; count++) {
       Peer peer = Peer.connect(broker.port(dialect), true);
       peers.add(peer);
