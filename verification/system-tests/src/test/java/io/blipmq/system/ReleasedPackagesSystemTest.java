@@ -6,6 +6,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -83,12 +84,18 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     unpack("python", Version.RELEASED);
     unpack("node", Version.RELEASED);
     String script = "python_api.py";
-    compareApi("python", pythonWith("celery"), script, "blipmq", "blipmq.celery", "blipmq.testing");
-    compareApi("python", pythonWith("django.tasks"), script, "blipmq.django");
-    compareApi("node", "node", "node-api.mjs");
+    String celery = pythonWith("celery");
+    List<String> breaks = new ArrayList<>();
+    breaks.addAll(
+        compareApi("python", celery, script, "blipmq", "blipmq.celery", "blipmq.testing"));
+    breaks.addAll(compareApi("python", pythonWith("django.tasks"), script, "blipmq.django"));
+    breaks.addAll(compareApi("node", "node", "node-api.mjs"));
+    LastRelease.assertBreaksAreListed("packages.zip/names", breaks);
   }
 
-  private void compareApi(String language, String interpreter, String script, String... modules)
+  /** Returns each line that a failed comparison prints. */
+  private List<String> compareApi(
+      String language, String interpreter, String script, String... modules)
       throws IOException, InterruptedException {
     Path source = Path.of(language, "src");
     Stream<String> command =
@@ -97,8 +104,13 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
             LastRelease.BREAKS.resolveSibling(script).toAbsolutePath().toString(),
             clients.resolve(source).toString(),
             CLIENTS.resolve(source).toString());
-    expectSuccess(
-        start(language, "", Stream.concat(command, Stream.of(modules)).toArray(String[]::new)));
+    Process comparison =
+        start(language, "", Stream.concat(command, Stream.of(modules)).toArray(String[]::new));
+    if (comparison.waitFor() == 0) {
+      return List.of();
+    }
+    List<String> lines = Files.readAllLines(folder.resolve("output"));
+    return lines.isEmpty() ? List.of(script + " has failed without a word") : lines;
   }
 
   static List<Arguments> releasedSuites() {
