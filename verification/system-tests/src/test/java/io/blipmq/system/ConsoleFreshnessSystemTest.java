@@ -196,7 +196,7 @@ final class ConsoleFreshnessSystemTest {
       window.see("The broker is not responding").press("Topics").see("opens as soon as");
 
       node.start();
-      window.reloaded().see("archive").see("3 MiB");
+      window.seeAfterOutage("archive", "3 MiB");
     }
   }
 

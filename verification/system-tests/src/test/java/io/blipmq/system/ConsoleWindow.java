@@ -83,6 +83,14 @@ final class ConsoleWindow {
     return arrived();
   }
 
+  /** Waits until the page shows all texts, whether or not it has to load itself again for that. */
+  void seeAfterOutage(String... texts) {
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> assertThat(browser.run("document.body?.innerText ?? ''")).contains(texts));
+  }
+
   ConsoleWindow fill(String label, String value) throws IOException, InterruptedException {
     browser.run("fill(" + text(label) + ", " + text(value) + ")");
     return this;
