@@ -32,7 +32,27 @@ public record Access(Principal principal, GatewayStats stats) {
           "subscribe to %s alone and without a group, or permit %s/# to read all of them"
               .formatted(pattern, pattern));
     }
+    if (principal.permissions().hasOthersDeadLetters(pattern)) {
+      throw refused(
+          "read the dead letters of every group that " + shown(pattern) + " matches",
+          "end it with one of its groups: " + principal.permissions().groups());
+    }
     throw refused("read every topic that " + shown(pattern) + " matches");
+  }
+
+  /** Throws unless the client may use groups of this name. */
+  public void group(String name) {
+    if (!usesGroup(name)) {
+      var own = principal.permissions().groups();
+      throw refused(
+          "use the group " + shown(name),
+          own.isEmpty() ? "its permissions name no groups" : "its groups are " + own);
+    }
+  }
+
+  /** Whether the client may use groups of this name. */
+  public boolean usesGroup(String name) {
+    return principal.permissions().mayUseGroup(name);
   }
 
   /** Like {@link #subscribe}, before a subscription that the engine narrows to own replies. */

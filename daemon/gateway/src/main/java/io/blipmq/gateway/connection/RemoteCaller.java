@@ -58,6 +58,16 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public void checkGroup(String name) {
+    access.group(name);
+  }
+
+  @Override
+  public boolean mayUseGroup(String name) {
+    return access.usesGroup(name);
+  }
+
+  @Override
   public boolean mayManage() {
     return access.principal().permissions().mayManage();
   }

@@ -30,6 +30,8 @@ record Attacher(Registry registry, Caller caller) {
   ConsumerState attach(
       String pattern, Optional<String> group, SubscribeOptions options, Runnable ready) {
     if (!caller.isPassive()) {
+      // A name without a pattern is a session's, which has an owner instead.
+      group.filter(name -> !pattern.isEmpty()).ifPresent(caller::checkGroup);
       return registry.subscribe(pattern, group, options, ready);
     }
     if (group.isPresent()) {

@@ -41,6 +41,14 @@ public interface Caller {
     }
   }
 
+  /** Throws unless the caller may use groups of this name, on the topics that it may read. */
+  default void checkGroup(String name) {}
+
+  /** Returns whether {@link #checkGroup} would pass. */
+  default boolean mayUseGroup(String name) {
+    return true;
+  }
+
   boolean mayManage();
 
   boolean mayWatch();

@@ -2,6 +2,7 @@ package io.blipmq.gateway.connection.auth;
 
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.PrivateReplies;
 import java.util.List;
 
@@ -11,6 +12,8 @@ import java.util.List;
  *
  * <p>A permission that names the shared inbox {@code replies} covers only the replies to the
  * principal's own requests. Every check for the whole topic fails, unless a wildcard covers it too.
+ *
+ * <p>A group's dead letters may be read only by a principal that may use the group.
  */
 public final class Permissions {
   /** Permits everything. Checks recognize this instance by identity, and skip matching. */
@@ -29,6 +32,7 @@ public final class Permissions {
   private final boolean watch;
   private final List<String> denied;
   private final boolean filtered;
+  private final List<GroupPattern> groups;
 
   /** The patterns of the topics that may be read whole. */
   private final List<String> whole;
@@ -36,7 +40,7 @@ public final class Permissions {
   private final boolean namesInbox;
 
   private Permissions(List<String> publish, List<String> subscribe, boolean manage) {
-    this(publish, subscribe, manage, false, List.of(), false);
+    this(publish, subscribe, manage, false, List.of(), false, List.of(GroupPattern.ANY));
   }
 
   private Permissions(List<String> whole) {
@@ -46,23 +50,27 @@ public final class Permissions {
     this.watch = false;
     this.denied = List.of();
     this.filtered = false;
+    this.groups = List.of(GroupPattern.ANY);
     this.namesInbox = false;
     this.whole = this.subscribe;
   }
 
+  // style: one parameter for each field
   private Permissions(
       List<String> publish,
       List<String> subscribe,
       boolean manage,
       boolean watch,
       List<String> denied,
-      boolean filtered) {
+      boolean filtered,
+      List<GroupPattern> groups) {
     this.publish = List.copyOf(publish);
     this.subscribe = List.copyOf(subscribe);
     this.manage = manage;
     this.watch = watch;
     this.denied = List.copyOf(denied);
     this.filtered = filtered;
+    this.groups = List.copyOf(groups);
     this.namesInbox = subscribe.contains(PrivateReplies.INBOX);
     this.whole =
         namesInbox
@@ -93,7 +101,12 @@ public final class Permissions {
 
   /** Returns a copy with or without the permission to see all statistics. */
   public Permissions withWatch(boolean permitted) {
-    return new Permissions(publish, subscribe, manage, permitted, denied, filtered);
+    return new Permissions(publish, subscribe, manage, permitted, denied, filtered, groups);
+  }
+
+  /** Returns a copy that may use only the matching groups, instead of all. */
+  public Permissions withGroups(List<GroupPattern> permitted) {
+    return new Permissions(publish, subscribe, manage, watch, denied, filtered, permitted);
   }
 
   /**
@@ -102,7 +115,7 @@ public final class Permissions {
    */
   public Permissions asAccessList(List<String> deniedPatterns) {
     deniedPatterns.forEach(TopicName::checkPattern);
-    return new Permissions(publish, subscribe, manage, watch, deniedPatterns, true);
+    return new Permissions(publish, subscribe, manage, watch, deniedPatterns, true, groups);
   }
 
   /** Whether messages may be published to a topic. */
@@ -112,12 +125,42 @@ public final class Permissions {
 
   /** Whether messages of a topic may be read. */
   public boolean mayRead(String topic) {
-    return this == ALL || (matches(whole, topic) && !matches(denied, topic));
+    return this == ALL
+        || (matches(whole, topic) && !matches(denied, topic) && !hasOthersDeadLetters(topic));
   }
 
   /** Whether a single permission covers every topic that a valid pattern can match. */
   public boolean maySubscribe(String pattern) {
-    return this == ALL || (covers(whole, pattern) && !touchesDenied(pattern));
+    return this == ALL
+        || (covers(whole, pattern) && !touchesDenied(pattern) && !hasOthersDeadLetters(pattern));
+  }
+
+  /** Whether a group of this name may be used, on the topics that may be read. */
+  public boolean mayUseGroup(String group) {
+    for (GroupPattern pattern : groups) {
+      if (pattern.matches(group)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether some groups may not be used. */
+  public boolean limitsGroups() {
+    return !coversGroups(List.of(GroupPattern.ANY));
+  }
+
+  private boolean coversGroups(List<GroupPattern> others) {
+    return others.stream().allMatch(other -> groups.stream().anyMatch(own -> own.covers(other)));
+  }
+
+  /** Whether a topic or pattern can have the dead letters of a group that may not be used. */
+  public boolean hasOthersDeadLetters(String pattern) {
+    if (!pattern.startsWith(BrokerTopic.DEAD_LETTERS) || !limitsGroups()) {
+      return false;
+    }
+    String group = pattern.substring(pattern.lastIndexOf('/') + 1);
+    return group.equals("+") || group.equals("#") || !mayUseGroup(group);
   }
 
   /**
@@ -164,6 +207,7 @@ public final class Permissions {
             && other.subscribe.stream().allMatch(each -> covers(subscribe, each))
             && (manage || !other.manage)
             && (mayWatch() || !other.watch)
+            && coversGroups(other.groups)
             && denied.isEmpty());
   }
 
@@ -173,7 +217,8 @@ public final class Permissions {
         || (keeps(publish, earlier.publish, earlier.denied)
             && keeps(subscribe, earlier.subscribe, earlier.denied)
             && (manage || !earlier.manage)
-            && (mayWatch() || !earlier.watch));
+            && (mayWatch() || !earlier.watch)
+            && coversGroups(earlier.groups));
   }
 
   private boolean keeps(List<String> granted, List<String> had, List<String> wasDenied) {
@@ -193,6 +238,11 @@ public final class Permissions {
   /** Returns the patterns of topics that may be read. */
   public List<String> subscribe() {
     return subscribe;
+  }
+
+  /** Returns the patterns of groups that may be used. */
+  public List<GroupPattern> groups() {
+    return groups;
   }
 
   private static boolean covers(List<String> permitted, String pattern) {
@@ -254,6 +304,7 @@ public final class Permissions {
             + ", manage "
             + manage
             + (watch ? ", watch" : "")
+            + (limitsGroups() ? ", groups " + groups : "")
             + (denied.isEmpty() ? "" : ", deny " + denied);
   }
 }
