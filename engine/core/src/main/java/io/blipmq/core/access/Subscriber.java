@@ -395,10 +395,15 @@ public final class Subscriber {
    * Returns the bookmark after everything that the sink has got, or is being offered. Empty if it
    * is embedded, and until the gap of a resume is told. Takes no lock.
    */
-  public Optional<String> bookmark() {
+  public Optional<Bookmark> place() {
     return epoch.isEmpty() || holdsBookmark
         ? Optional.empty()
-        : Optional.of(state.bookmark(epoch.getAsLong()).text());
+        : Optional.of(state.bookmark(epoch.getAsLong()));
+  }
+
+  /** Returns the text of the {@link #place}. */
+  public Optional<String> bookmark() {
+    return place().map(Bookmark::text);
   }
 
   /** See {@link SubscriberState#needCompleteBookmarks}. */

@@ -325,7 +325,9 @@ public final class SubscriberState {
   /** Returns the place after everything that the sink has got. Takes no lock. */
   public Bookmark bookmark(long epoch) {
     Replay unfinished = replay != null && finished.number() < replay.since() ? replay : null;
-    return new Bookmark(epoch, finished, passed, unfinished, scanOwed || rescanDue);
+    // A mark that says nothing is left out, so that subscribers at one place have equal bookmarks.
+    Mark ahead = passed.isAfter(finished) ? passed : Mark.START;
+    return new Bookmark(epoch, finished, ahead, unfinished, scanOwed || rescanDue);
   }
 
   /** Notes, before the first poll, that the caller withholds a bookmark that lags. */

@@ -2,6 +2,7 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
+import io.blipmq.core.delivery.Bookmark;
 import io.blipmq.wire.JsonWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -53,8 +54,12 @@ final class EventBuffer {
     size += piece.length;
   }
 
-  void id(String text) {
-    add(ascii("id: " + text + "\n"));
+  void id(Bookmark bookmark) {
+    add(cache.id(bookmark));
+  }
+
+  static byte[] encodeId(Bookmark bookmark) {
+    return ascii("id: " + bookmark.text() + "\n");
   }
 
   /** Ends an event without data. A browser notes its id, and does not show it to the page. */

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.delivery.Bookmark;
 import io.blipmq.gateway.connection.BufferMemory;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.AtomicLong;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stream gets only the bytes that it would have encoded itself: an entry matches if it is for
  * the same message object, the same place, and the same permission to see payloads. The engine has
- * applied the stream's topics and filter before that. Ids differ between streams, and are not kept.
+ * applied the stream's topics and filter before that. Ids can differ between streams, so they are
+ * kept separately, by bookmark.
  *
  * <p>The cache exists while a stream is open, and counts in {@link BufferMemory} with its whole
  * capacity. When it is full, it begins again empty. It does not keep a message alive.
@@ -29,6 +31,10 @@ final class EventCache {
   private static final int ENTRY_OVERHEAD_BYTES = 128;
   private static final int BYTES_PER_SLOT = 256;
   private static final int SLOT_BYTES = 8;
+  private static final int BYTES_PER_ID = 4_096;
+
+  /** The size of the largest {@link Id}, with its slot. */
+  private static final int ID_BYTES = 400;
 
   /** Null while no stream is open. Replaced under the lock. */
   private volatile @Nullable Table table;
@@ -39,15 +45,21 @@ final class EventCache {
   private static final class Table {
     final long capacityBytes;
     final AtomicReferenceArray<@Nullable Entry> slots;
+    final AtomicReferenceArray<@Nullable Id> ids;
 
     /** Includes the entries that others have replaced. */
     final AtomicLong usedBytes;
 
     Table(long capacityBytes) {
       this.capacityBytes = capacityBytes;
-      int count = Integer.highestOneBit((int) Math.max(1, capacityBytes / BYTES_PER_SLOT));
-      this.slots = new AtomicReferenceArray<>(count);
-      this.usedBytes = new AtomicLong((long) count * SLOT_BYTES);
+      this.slots = new AtomicReferenceArray<>(count(BYTES_PER_SLOT));
+      this.ids = new AtomicReferenceArray<>(count(BYTES_PER_ID));
+      this.usedBytes =
+          new AtomicLong((long) slots.length() * SLOT_BYTES + (long) ids.length() * ID_BYTES);
+    }
+
+    private int count(int bytesForEach) {
+      return Integer.highestOneBit((int) Math.max(1, capacityBytes / bytesForEach));
     }
 
     /** Gives consecutive messages of a partition different slots. */
@@ -67,6 +79,16 @@ final class EventCache {
       this.place = place;
       this.payloads = payloads;
       this.event = event;
+    }
+  }
+
+  private static final class Id {
+    final Bookmark bookmark;
+    final byte[] line;
+
+    Id(Bookmark bookmark) {
+      this.bookmark = bookmark;
+      this.line = EventBuffer.encodeId(bookmark);
     }
   }
 
@@ -113,6 +135,22 @@ final class EventCache {
       }
     }
     return event;
+  }
+
+  /** Returns the line with a bookmark as its id. The caller must not change the array. */
+  byte[] id(Bookmark bookmark) {
+    Table current = table;
+    if (current == null) {
+      return EventBuffer.encodeId(bookmark);
+    }
+    Bookmark.Mark mark = bookmark.finished();
+    int slot = (int) (mark.number() * 0x9E3779B9L + mark.offset()) & (current.ids.length() - 1);
+    Id known = current.ids.get(slot);
+    if (known == null || !known.bookmark.equals(bookmark)) {
+      known = new Id(bookmark);
+      current.ids.lazySet(slot, known);
+    }
+    return known.line;
   }
 
   /** Returns the table that has counted the bytes; null if the last stream has ended. */

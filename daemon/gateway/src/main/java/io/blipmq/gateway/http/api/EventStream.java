@@ -8,6 +8,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.access.ConsumerProgress;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
+import io.blipmq.core.delivery.Bookmark;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
@@ -126,11 +127,11 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
 
   /** Tells the peer its position, so that it can resume even before the first message. */
   private void writeFirstId() {
-    subscriber().bookmark().ifPresent(this::writePosition);
+    subscriber().place().ifPresent(this::writePosition);
   }
 
   /** Writes an id without a message. A page sees an id only if its event has a name and data. */
-  private void writePosition(String id) {
+  private void writePosition(Bookmark id) {
     part.id(id);
     if (request.asksForBookmarks()) {
       part.notice("bookmark");
@@ -140,7 +141,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   }
 
   private void writeBookmark() {
-    subscriber().bookmark().ifPresent(part::id);
+    subscriber().place().ifPresent(part::id);
   }
 
   private Subscriber subscriber() {
@@ -234,7 +235,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
       writeBookmark();
       part.notice("synced");
     } else {
-      subscriber().bookmark().ifPresent(this::writePosition);
+      subscriber().place().ifPresent(this::writePosition);
     }
   }
 
@@ -247,7 +248,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
       if (exchange.writable()) {
         part.heartbeat();
         subscriber().advance();
-        subscriber().bookmark().ifPresent(this::writePosition);
+        subscriber().place().ifPresent(this::writePosition);
         flush();
       }
       beatLater();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.delivery.Bookmark;
 import io.blipmq.gateway.connection.BufferMemory;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.http.api.MessageJson.Place;
@@ -12,6 +13,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +69,21 @@ final class EventCacheTest {
     String event = new String(cache.event(place, other, payloads), UTF_8);
     assertThat(event).isEqualTo(new String(EventBuffer.encode(place, other, payloads), UTF_8));
     assertThat(event.contains("secret")).isEqualTo(payloads && other.equals(message));
+  }
+
+  @Test
+  void streamsShareAnIdOnlyIfTheirBookmarksAreEqual() {
+    Bookmark.Mark mark = Bookmark.Mark.through(7);
+    byte[] line = cache.id(new Bookmark(1, mark, mark, null, false));
+    assertThat(cache.id(new Bookmark(1, mark, mark, null, false))).isSameAs(line);
+
+    for (Bookmark other :
+        List.of(
+            new Bookmark(1, mark, mark, null, true),
+            new Bookmark(1, mark, Bookmark.Mark.through(8), null, false),
+            new Bookmark(2, mark, mark, null, false))) {
+      assertThat(new String(cache.id(other), UTF_8)).isEqualTo("id: " + other.text() + "\n");
+    }
   }
 
   @Test

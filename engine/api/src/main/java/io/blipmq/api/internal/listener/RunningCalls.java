@@ -69,10 +69,16 @@ final class RunningCalls {
     }
   }
 
-  /** Notes that the current thread begins a call. */
-  Call begin(Delivery delivery) {
+  /**
+   * Notes that the current thread begins a call.
+   *
+   * @param alone whether this thread makes all calls, which spares it an atomic update
+   */
+  Call begin(Delivery delivery, boolean alone) {
     var call = new Call(delivery);
-    if (!first.compareAndSet(null, call)) {
+    if (alone) {
+      first.setRelease(call);
+    } else if (!first.compareAndSet(null, call)) {
       others.add(call);
     }
     return call;

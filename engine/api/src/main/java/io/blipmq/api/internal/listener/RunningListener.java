@@ -664,7 +664,7 @@ final class RunningListener extends Listening {
     if (delivery == null || unsubscribed) {
       return null;
     }
-    RunningCalls.Call call = calls.begin(delivery);
+    RunningCalls.Call call = calls.begin(delivery, intake instanceof ThreadIntake);
     Throwable thrown = null;
     try {
       invoke(call);
