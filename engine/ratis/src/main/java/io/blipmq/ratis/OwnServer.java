@@ -62,6 +62,7 @@ final class OwnServer implements AutoCloseable {
                 .intercept(new SerialAppends())
                 .intercept(gate)
                 .intercept(notices)
+                .intercept(new FailedTransfers(this::division))
                 .intercept(new SyncedReplies(this::syncedIndex))
                 .intercept(new HeartbeatReplies()));
     server =

@@ -223,7 +223,7 @@ final class RatisReplicator implements Replicator {
 
   // --- the cluster ------------------------------------------------------------------------------
 
-  private Optional<Division> division() {
+  Optional<Division> division() {
     OwnServer now = own;
     return now == null ? Optional.empty() : now.division();
   }

@@ -11,6 +11,7 @@ import io.blipmq.cluster.Member;
 import io.blipmq.cluster.Standing.Role;
 import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +21,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.apache.ratis.server.RaftServer.Division;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -189,6 +193,37 @@ class RatisReplicatorIT {
 
     changeUntil(
         slow, new Change.StepDown(), () -> nodes.stream().anyMatch(node -> node.leads > term));
+  }
+
+  @Test
+  void aLeaderGoesOnAfterATransferThatFailedAtOnce() throws ReflectiveOperationException {
+    apply(1);
+    TestNode leader = leader();
+    TestNode down = follower();
+    Division group = ((RatisReplicator) leader.replicator).division().orElseThrow();
+    // Ratis calls only a follower that has acknowledged everything.
+    await().until(() -> followersHaveEverything(group));
+    down.close();
+    nodes.remove(down);
+
+    // Usually by chance, the call to the follower fails before Ratis first looks at its result.
+    Field executor = group.getClass().getDeclaredField("serverExecutor");
+    executor.setAccessible(true);
+    Object usual = executor.get(group);
+    executor.set(group, MoreExecutors.newDirectExecutorService());
+    assertThat(leader.replicator.change(new Change.MoveLeader(down.name())))
+        .failsWithin(Duration.ofSeconds(40));
+    executor.set(group, usual);
+
+    assertThat(CompletableFuture.runAsync(() -> apply(2), Thread::startVirtualThread))
+        .succeedsWithin(Duration.ofSeconds(40));
+    change(new Change.MoveLeader(follower().name()));
+  }
+
+  private static boolean followersHaveEverything(Division group) {
+    long[] matches = group.getInfo().getFollowerMatchIndices();
+    return matches == null
+        || LongStream.of(matches).allMatch(at -> at + 1 == group.getRaftLog().getNextIndex());
   }
 
   private static void changeUntil(TestNode asked, Change wanted, BooleanSupplier done) {
