@@ -74,7 +74,9 @@ final class EmbeddedPrefetchTest {
   @Test
   void aGroupLeavesThemToItsOtherConsumers() throws Exception {
     hangOnFirstOfThree(bus.subscribe("t", "g"));
-    assertThat(bus.subscribe("t", "g").tryReceive().orElseThrow().text()).isEqualTo("b");
+    try (Consumer other = bus.subscribe("t", "g")) {
+      assertThat(other.tryReceive().orElseThrow().text()).isEqualTo("b");
+    }
   }
 
   @Test
@@ -98,7 +100,8 @@ final class EmbeddedPrefetchTest {
   @Test
   void theyEndWithTheBroker() throws Exception {
     Listening listening = hangOnFirstOfThree(bus.subscribe("t"));
-    bus.close();
+    // The bus would first wait for the handler.
+    broker.close();
     release.complete(null);
     listening.ended().get();
     assertThat(seen).isEmpty();
