@@ -67,8 +67,8 @@ export function connect(address?: ClientOptions['address'] | ConnectOptions, opt
   const isAddress = typeof address === 'string' || Array.isArray(address);
   const all = { ...options, ...(isAddress ? { address } : (address as ConnectOptions | undefined)) };
   refuseUnknown(all, [...CLIENT_OPTIONS, 'inbox', 'publicationOrder']);
-  const { apiKey, tls, timeout } = all;
-  return new Broker(new Client({ address: all.address, apiKey, tls, timeout }), all.inbox);
+  const { apiKey, token, tokenFile, tls, timeout } = all;
+  return new Broker(new Client({ address: all.address, apiKey, token, tokenFile, tls, timeout }), all.inbox);
 }
 
 /** The result of `connect`. Only its consumers and unfinished calls keep the process alive. */

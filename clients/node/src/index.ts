@@ -12,5 +12,6 @@ export { Message, type PublishOptions } from './payload.js';
 export { type EnqueueOptions, type Limits, Queue, type QueueOptions, type Retries, type ScheduleOptions, type TopicOptions } from './queue.js';
 export type { Status } from './results.js';
 export { startBroker, type TestBroker, type TestBrokerOptions } from './testing.js';
+export type { TokenFunction } from './tokens.js';
 export { type FollowOptions, Topic, type TopicPublishOptions } from './topic.js';
 export { Worker, type WorkOptions } from './worker.js';

@@ -16,6 +16,7 @@ interface Settings extends Connection {
 /** Receipts are joined by commas, because one string is copied faster than many. */
 export type KeeperMessage =
   | [verb: 'group', name: string, settings: Settings]
+  | [verb: 'key', name: string, key: string]
   | [verb: 'keep' | 'park' | 'drop' | 'close', name: string, receipts: string, started?: Uint8Array];
 
 interface Group extends Settings {
@@ -59,12 +60,23 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
     load('node:fs').write(2, `blipmq: lease keeper: ${text}\n`, () => {});
   }
 
+  /** The worker cannot pass on a token while it is blocked, so the keeper reads a file itself. */
+  function login(group: Group): Record<string, string> {
+    try {
+      const text = group.tokenFile && load('node:fs').readFileSync(group.tokenFile, 'latin1');
+      group.key = text?.replace(/[^!-~]/g, '') || group.key;
+    } catch {
+      // The last token may still be valid.
+    }
+    return group.key ? { authorization: Buffer.from(`Bearer ${group.key}`).toString('latin1') } : {};
+  }
+
   function request(group: Group, target: string, body?: object): Promise<string> {
     const node = new URL(group.leader ?? group.nodes[0] ?? '');
     const path = `${node.pathname.replace(/\/$/, '')}/api/v1${target}`;
     const method = body ? 'POST' : 'GET';
     // Like the worker, it avoids the global agent, which can lead to a proxy.
-    const options = { ...group.tls, agent: false, method, path, headers: group.headers, timeout: ANSWER_MILLIS };
+    const options = { ...group.tls, agent: false, method, path, headers: login(group), timeout: ANSWER_MILLIS };
     return new Promise((resolve, reject) => {
       const fail = (error: Error, location?: string) => {
         group.leader = location && URL.canParse(location, node.href) ? new URL(location, node).href : undefined;
@@ -154,6 +166,7 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
       groups.set(name, { ...argument, ...times, patience: 2 * argument.nodes.length + 1, leases: new Map() });
       return;
     }
+    if (verb === 'key') return void Object.assign(groups.get(name) ?? {}, { key: argument });
     if (verb === 'close') groups.delete(name);
     const leases = groups.get(name)?.leases;
     const since = performance.now();

@@ -33,6 +33,7 @@ export class KeptGroup {
   readonly #source: Source;
   readonly #limit: number;
   #described: Nodes | undefined;
+  #key = '';
   /** A parked job is started (1) and dropped (2) by a flag in shared memory, which is much cheaper than a message. */
   readonly #parked = new Map<string, [flags: Uint8Array, index: number]>();
 
@@ -43,10 +44,14 @@ export class KeptGroup {
     this.describe();
   }
 
-  /** Tells the keeper how to connect, unless it knows the client's current address. */
+  /** Tells the keeper how to connect, unless it knows the client's current address and token. */
   describe(): void {
     const { client, pattern, group } = this.#source;
-    if (this.#source.plain || this.#described === client.nodes) return;
+    if (this.#source.plain) return;
+    const { key } = client;
+    if (key && key !== this.#key && this.#described) this.#tell(['key', this.#name, key]);
+    this.#key = key;
+    if (this.#described === client.nodes) return;
     this.#described = client.nodes;
     try {
       if (thread === undefined) thread = start();

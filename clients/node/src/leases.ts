@@ -162,6 +162,7 @@ export class Leases {
         continue;
       }
       try {
+        this.keeper.describe();
         if (now - settingsRead >= SETTINGS_MILLIS) {
           const target = path(['topics', pattern, 'groups', group]);
           const settings = await client.direct<{ ack_deadline_ms: number }>('GET', target);

@@ -46,13 +46,14 @@ export class Broker {
   log = '';
 
   /** Starts the broker, on its previous port if it had one. */
-  async start() {
+  async start(settings = {}) {
     const env = {
       BLIPMQ_JAVA_OPTS: '-XX:TieredStopAtLevel=1',
       ...process.env,
       BLIPMQ_PORT: this.port,
       BLIPMQ_METRICS_ENABLED: 'false',
       BLIPMQ_ALLOWED_API_KEYS: 'secret',
+      ...settings,
     };
     const launcher = process.env.BLIPMQ_LAUNCHER ?? here('../../../blipmq');
     this.program = new Program('sh', ['-c', 'exec "$0" start 2>&1', launcher], { cwd: this.folder, env });

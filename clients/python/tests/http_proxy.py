@@ -19,7 +19,7 @@ class HttpProxy(socketserver.ThreadingTCPServer):
         super().__init__(("127.0.0.1", 0), None)
         self.port, self.rule = int(test.broker.address.split(":")[1]), rule
         self.address = f"127.0.0.1:{self.server_address[1]}"
-        self.passed, self.refused, self.sockets = [], [], []
+        self.passed, self.refused, self.sockets, self.logins = [], [], [], []
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
         test.addCleanup(self.server_close)
         test.addCleanup(self.shutdown)
@@ -29,6 +29,7 @@ class HttpProxy(socketserver.ThreadingTCPServer):
         with suppress(OSError), near.makefile("rb") as reader, socket.socket() as far:
             line, headers = reader.readline().decode(), parse_headers(reader)
             body = reader.read(int(headers.get("Content-Length", 0)))
+            self.logins.append((line, headers["Authorization"]))
             if status := self.rule(line, body) or (far.connect_ex(("127.0.0.1", self.port)) and 404):
                 near.sendall(b"HTTP/1.1 %d No\r\nContent-Length: 2\r\nConnection: close\r\n\r\nno" % status)
                 self.refused.append((line, body))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import math
+import os
 import ssl
 import time
 from collections.abc import Generator, Iterator, Mapping, Sequence
@@ -24,6 +25,7 @@ from ._lanes import AsyncPublisher
 from ._payload import Duration, Json, Message, seconds_of, with_options
 from ._publisher import Publisher, encode_plain
 from ._requester import Requester, address_reply
+from ._tokens import TokenFunction
 
 C = TypeVar("C", Consumer, AsyncConsumer)
 
@@ -32,13 +34,18 @@ def connect(
     address: str | Sequence[str] | None = None,
     *,
     api_key: str | None = None,
+    token: str | TokenFunction | None = None,
+    token_file: str | os.PathLike[str] | None = None,
     tls: bool | ssl.SSLContext = False,
     cert: tuple[str, str | None] | None = None,
     timeout: Duration = 30,
     inbox: str = "replies",
 ) -> Broker:
     """Returns a broker, which connects on first use. `inbox` is the topic for replies; see `Client` for the rest."""
-    client = Client(address, api_key=api_key, tls=tls, cert=cert, timeout=seconds_of(timeout), keeper=False)
+    seconds = seconds_of(timeout)
+    client = Client(
+        address, api_key=api_key, token=token, token_file=token_file, tls=tls, cert=cert, timeout=seconds, keeper=False
+    )
     return Broker(client, inbox)
 
 
@@ -46,6 +53,8 @@ def aconnect(
     address: str | Sequence[str] | None = None,
     *,
     api_key: str | None = None,
+    token: str | TokenFunction | None = None,
+    token_file: str | os.PathLike[str] | None = None,
     tls: bool | ssl.SSLContext = False,
     cert: tuple[str, str | None] | None = None,
     timeout: Duration = 30,
@@ -53,7 +62,10 @@ def aconnect(
     publication_order: bool = False,
 ) -> AsyncBroker:
     """Like `connect`, for asyncio. Publishes always keep their order, so `publication_order` has no effect."""
-    client = Client(address, api_key=api_key, tls=tls, cert=cert, timeout=seconds_of(timeout), keeper=False)
+    seconds = seconds_of(timeout)
+    client = Client(
+        address, api_key=api_key, token=token, token_file=token_file, tls=tls, cert=cert, timeout=seconds, keeper=False
+    )
     return AsyncBroker(client, inbox)
 
 

@@ -20,6 +20,7 @@ from . import _starts, _waits
 from ._background import PerProcess, log
 from ._client import Client, transport_of
 from ._payload import Json
+from ._tokens import TokenSource
 from ._transport import Transport
 
 RESTART_SECONDS = 30.0
@@ -145,12 +146,24 @@ class KeptGroup:
         pipe = _pipe.get()
         with pipe.lock:
             while pipe.open():
-                state = pipe.generation, self._transport.identity, len(self._transport.link.certificates)
-                if self._described != state:
-                    self._described = state
-                    pipe.write("group", self._name, {**self._settings, "client": _describe(self._transport)})
+                self._describe_changes(pipe)
                 if pipe.write("keep", self._name, receipts):
                     return
+
+    def pass_on_token(self) -> None:
+        """Keeps the keeper's token current, because it cannot call this process's function."""
+        if self._described and self._transport.link.renewal:
+            pipe = _pipe.get()
+            with pipe.lock:
+                if self._described and self._described[0] == pipe.generation:
+                    self._describe_changes(pipe)
+
+    def _describe_changes(self, pipe: _Pipe) -> None:
+        transport = self._transport
+        state = pipe.generation, transport.identity, len(transport.link.certificates), _login(transport)
+        if self._described != state:
+            self._described = state
+            pipe.write("group", self._name, {**self._settings, "client": _describe(transport)})
 
     def park(self, receipts: list[str]) -> int:
         """Has the leases returned to the broker, unless `start`, `keep` or `drop` follows within two seconds.
@@ -192,10 +205,18 @@ class KeptGroup:
                 pipe.write(verb, self._name, receipts)
 
 
+def _login(transport: Transport) -> Json:
+    """Returns the arguments with which the keeper's client logs in."""
+    key, renewal = transport.credentials[0], transport.link.renewal
+    if isinstance(key, TokenSource) and key.file:
+        return {"token_file": key.file}
+    return {"api_key": renewal.latest() if renewal else key}
+
+
 def _describe(transport: Transport) -> Json:
     """Returns what another process needs to connect as this one does."""
-    nodes, key, context = transport.identity
-    description: Json = {"nodes": nodes, "key": key, "cert": transport.cert}
+    nodes, _, context = transport.identity
+    description: Json = {"nodes": nodes, "login": _login(transport), "cert": transport.cert}
     if context is not None and transport.own_context:
         # A context cannot be copied. The keeper trusts its authorities, and the servers that it has accepted.
         trusted = set(transport.link.certificates)

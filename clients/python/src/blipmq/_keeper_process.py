@@ -132,7 +132,7 @@ def _client(description: str) -> Client:
         if given["trusted"]:
             context.load_verify_locations(cadata=given["trusted"])
     urls = [Node(*each).url for each in given["nodes"]]
-    client = Client(urls, api_key=given["key"], tls=context or False, cert=given["cert"])
+    client = Client(urls, tls=context or False, cert=given["cert"], **given["login"])
     transport_of(client).answer_seconds = ANSWER_SECONDS
     return client
 

@@ -229,6 +229,7 @@ class Leases:
                 return
             held = list(self._held)
         try:
+            self.keeper.pass_on_token()
             with suppress(Refused, WrongAnswer):
                 self.extender.read_settings()
             now = time.monotonic()

@@ -112,7 +112,7 @@ class Publisher:
         try:
             answer = transport.read(sent)
         except Unavailable as error:
-            error._is_in_doubt = error._status not in (307, 503)
+            error._is_in_doubt = error._status not in (307, 401, 503)
             raise
         except Refused as refusal:
             _explain(refusal)

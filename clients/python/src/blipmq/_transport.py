@@ -21,6 +21,7 @@ from ._errors import BlipError, Refused, Unavailable, Unconfirmed, WrongAnswer
 from ._http import Connection, TlsConnection
 from ._link import Link, link_for
 from ._payload import Json
+from ._tokens import TokenSource
 
 T = TypeVar("T")
 
@@ -111,6 +112,10 @@ def batch_headers(wait_seconds: float | None) -> dict[str, str]:
     return headers
 
 
+def authorization(key: str) -> dict[str, bytes]:
+    return {"Authorization": f"Bearer {key}".encode()} if key else {}
+
+
 class Request(NamedTuple):
     method: str
     target: str
@@ -123,6 +128,7 @@ class Sent(NamedTuple):
 
     node: Node
     connection: http.client.HTTPConnection
+    key: str
 
 
 # The transports that were given no address.
@@ -141,21 +147,19 @@ class Transport:
     def __init__(
         self,
         address: str | Sequence[str] | None,
-        api_key: str | None,
+        credential: str | TokenSource,
         tls: bool | ssl.SSLContext,
         cert: tuple[str, str | None] | None,
         keeper: bool,
     ) -> None:
         self.secure = bool(tls or cert)
         self.context = tls if isinstance(tls, ssl.SSLContext) else None
-        key = (api_key or os.environ.get("BLIPMQ_API_KEY", "")).strip()
-        self.headers = {"Authorization": f"Bearer {key}".encode()} if key else {}
         self.cert = cert and (os.path.abspath(cert[0]), cert[1] and os.path.abspath(cert[1]))
         if cert:
             self.tls_context().load_cert_chain(*cert)
         self.own_context = isinstance(tls, ssl.SSLContext)
         self.keeper = keeper
-        self.credentials = key, self.context
+        self.credentials = credential, self.context
         self.answer_seconds = ANSWER_SECONDS
         self.set_address(address)
         if not address:
@@ -177,6 +181,22 @@ class Transport:
     def link(self) -> Link:
         return self.links.get()
 
+    def key(self, seconds: float) -> str:
+        """Returns the API key, or a token, for which it waits up to that long. Raises Unavailable."""
+        link = self.link
+        try:
+            return link.renewal.token(seconds) if link.renewal else str(self.credentials[0])
+        except Unavailable:
+            link.is_failing = True
+            raise
+
+    def accepted(self) -> None:
+        """Notes a successful response."""
+        link = self.link
+        link.is_failing = False
+        if link.renewal:
+            link.renewal.accepted()
+
     async def in_thread(self, call: Callable[[], T], timeout: float, pool: Pool | None = None) -> T:
         """Runs a blocking call outside the event loop, and outside the application's own thread pool."""
         # The keeper process imports this module, and is much smaller without asyncio.
@@ -189,6 +209,8 @@ class Transport:
             await asyncio.wait([answer], timeout=max(timeout, ANSWER_SECONDS))
             while not answer.done():
                 if self.link.is_failing and future.cancel():
+                    if (renewal := self.link.renewal) and not renewal.latest():
+                        raise Unavailable(renewal.problem)
                     raise Unavailable(f"no answer from the broker at {self.current}; start it, or set BLIPMQ_ADDR")
                 await asyncio.wait([answer], timeout=MAX_PAUSE_SECONDS)
             return answer.result()
@@ -217,6 +239,7 @@ class Transport:
     def send_request(self, request: Request, seconds: float, *, at_most_once: bool = False) -> Sent:
         """With `at_most_once`, the caller cannot repeat the request, so a stale connection must not get it."""
         method, target, data, headers = request
+        key = self.key(seconds)
         node, link = self.current, self.link
         idle = link.take_open(node) if at_most_once else link.take(node)
         connection = idle or self.connect(node, seconds)
@@ -227,17 +250,17 @@ class Transport:
                     link.certificates |= {certificate}
             elif connection.sock.gettimeout() != seconds:
                 connection.sock.settimeout(seconds)
-            connection.request(method, node.prefix + "/api/v1" + target, data, {**self.headers, **headers})
+            connection.request(method, node.prefix + "/api/v1" + target, data, {**authorization(key), **headers})
         except BaseException as error:
             connection.close()
             if isinstance(error, NETWORK_ERRORS):
                 raise self.unavailable(node, error) from None
             raise
-        return Sent(node, connection)
+        return Sent(node, connection, key)
 
     def read(self, sent: Sent) -> Json:
         """Reads a response. Raises Unavailable after moving on to the next node."""
-        node, connection = sent
+        node, connection, key = sent
         try:
             response = connection.getresponse()
             text = response.read()
@@ -252,16 +275,16 @@ class Transport:
         else:
             link.put_back(node, connection)
         if response.status >= 300:
-            raise self.failure(node, response.status, response.headers, text)
-        link.is_failing = False
+            raise self.failure(node, response.status, response.headers, text, key)
+        self.accepted()
         try:
             answer: Json = json.loads(text) if text else {}
         except ValueError:
             raise WrongAnswer(f"{node} does not answer like a BlipMQ broker; check the address") from None
         return answer
 
-    def failure(self, node: Node, status: int, headers: http.client.HTTPMessage, text: bytes) -> BlipError:
-        """Returns the error for a response, and moves on if another node may answer better."""
+    def failure(self, node: Node, status: int, headers: http.client.HTTPMessage, text: bytes, key: str) -> BlipError:
+        """Returns the error for the response to a request with that key, and moves on if another node may do better."""
         if status == 307:
             try:
                 self.link.current = Node.parse(headers.get("Location", "").partition("/api/v1")[0], node.tls)
@@ -276,8 +299,11 @@ class Transport:
         if status in TEMPORARY_CODES and status != 429:
             self._fail_over(node)
             return _turned_away(status, f"{node}: {detail}", from_proxy=from_proxy)
-        if status == 401:
-            detail += "; set BLIPMQ_API_KEY, or pass api_key"
+        if status == 401 and (renewal := self.link.renewal):
+            if renewal.outlasts(key, detail):
+                return _turned_away(status, renewal.problem)
+        elif status == 401:
+            detail += "; set BLIPMQ_API_KEY, or pass api_key, token or token_file"
         refusal = Refused(status, detail)
         refusal._from_proxy = from_proxy
         return refusal

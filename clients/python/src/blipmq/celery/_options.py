@@ -32,6 +32,7 @@ class Options:
         self.keep_results = given.get("keep_results", True)
         if not isinstance(self.keep_results, bool):
             raise ImproperlyConfigured(f"the transport option keep_results is {self.keep_results!r}; use True or False")
+        self.token, self.token_file = given.get("token"), given.get("token_file")
         self.queue_order: str | None = given.get("queue_order_strategy")
         seconds = given.get("publish_timeout", NAMESPACE_PUBLISH_SECONDS if self.namespace else None)
         if seconds is not None and not (isinstance(seconds, (int, float)) and seconds >= 0):

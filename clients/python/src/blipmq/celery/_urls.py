@@ -9,11 +9,12 @@ from urllib.parse import unquote, urlsplit
 
 from .._background import log
 from .._client import Client
+from ._options import Options
 
 TLS_SETTINGS = ("ca_certs", "certfile", "keyfile")
 
 
-def client_for(urls: Sequence[str], tls: object = None) -> Client:
+def client_for(urls: Sequence[str], tls: object, options: Options) -> Client:
     """Takes URLs like `blipmq://:KEY@host:7878`, and the value of `broker_use_ssl`."""
     parts = [urlsplit(url.strip()) for url in urls]
     key = parts[0].password or parts[0].username
@@ -31,7 +32,8 @@ def client_for(urls: Sequence[str], tls: object = None) -> Client:
                 f"BlipMQ ignores {', '.join(sorted(ignored))} in broker_use_ssl, and always verifies the broker's"
                 " certificate and name; to trust your own certificate, set ca_certs"
             )
-    return Client(_addresses(urls), api_key=unquote(key) if key else None, tls=secure, cert=cert)
+    api_key, token, token_file = unquote(key) if key else None, options.token, options.token_file
+    return Client(_addresses(urls), api_key=api_key, token=token, token_file=token_file, tls=secure, cert=cert)
 
 
 def warn_of_borrowed_tls(result_urls: Sequence[str], broker_url: str | Sequence[str] | None) -> None:

@@ -43,10 +43,10 @@ class Backend(KeyValueStoreBackend):
     def __init__(self, url: str | None = None, **options: Any) -> None:
         super().__init__(url=url, **options)
         self._urls = (url or "blipmq://").split(";")
-        self._client = client_for(self._urls, self.app.conf.broker_use_ssl)
+        self._options = Options(self.app.conf.broker_transport_options)
+        self._client = client_for(self._urls, self.app.conf.broker_use_ssl, self._options)
         if self.app.conf.broker_use_ssl:
             warn_of_borrowed_tls(self._urls, self.app.conf.broker_url)
-        self._options = Options(self.app.conf.broker_transport_options)
         # Celery itself applies the backend's global_keyprefix to every key.
         self._options.check_separation("result_backend", self._urls)
         self._reader = KeyedReader(self._client)

@@ -26,6 +26,7 @@ from .._keyed import KeyedReader, Query, optional, publish_state
 from .._payload import Json, Message, encode
 from .._queue import Queue
 from .._results import ENDED
+from .._tokens import TokenFunction
 from ._deadline import DeadlineClient, within
 from ._records import INTERRUPTED, add_error, add_interruption, is_task_id, new_record, result_of, task_of
 from ._search import find_job
@@ -33,6 +34,8 @@ from ._search import find_job
 DEFAULTS: Json = {
     "ADDRESS": None,
     "API_KEY": None,
+    "TOKEN": None,
+    "TOKEN_FILE": None,
     "TLS": False,
     "CERT": None,
     "NAMESPACE": "default",
@@ -50,9 +53,14 @@ PRIORITIES = [str(priority) for priority in range(100, -101, -1) if abs(priority
 # Django creates a backend for each thread and each async request. They share connections.
 @functools.cache
 def _client(
-    address: str | None, api_key: str | None, tls: bool | ssl.SSLContext, cert: tuple[str, str] | None
+    address: str | None,
+    api_key: str | None,
+    token: str | TokenFunction | None,
+    token_file: str | None,
+    tls: bool | ssl.SSLContext,
+    cert: tuple[str, str] | None,
 ) -> Client:
-    return DeadlineClient(address, api_key=api_key, tls=tls, cert=cert)
+    return DeadlineClient(address, api_key=api_key, token=token, token_file=token_file, tls=tls, cert=cert)
 
 
 @functools.lru_cache(maxsize=1024)
@@ -80,7 +88,7 @@ class Backend(BaseTaskBackend):
             )
         address = options["ADDRESS"]
         address = ",".join(address) if isinstance(address, (list, tuple)) else address
-        self._client = _client(address, options["API_KEY"], options["TLS"], options["CERT"])
+        self._client = _client(address, *(options[name] for name in ("API_KEY", "TOKEN", "TOKEN_FILE", "TLS", "CERT")))
         self._reader = KeyedReader(self._client)
         self._root = f"django/{quote(options['NAMESPACE'], safe='')}"
         self._results = f"results/{self._root}"

@@ -103,7 +103,7 @@ final class StartCommand implements Callable<Integer> {
         case "--addr" -> settings.put("server.bind_addr", option.getValue());
         case "--json" -> settings.put("log.format", "json");
         case "--debug" -> settings.put("log.level", "debug");
-        case "--api-key" -> throw forClients(option, KEYS);
+        case "--api-key", "--token-file" -> throw forClients(option, KEYS);
         case "--tls", "--ca", "--cert", "--cert-key" -> throw forClients(option, CERTIFICATES);
         default -> {
           // The option belongs to this command, or has no effect here.

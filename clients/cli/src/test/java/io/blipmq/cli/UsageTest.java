@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.TokenSource;
 import io.blipmq.cli.shell.ExitCode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -336,6 +337,26 @@ final class UsageTest {
     assertThat(seen)
         .extracting(options -> options.apiKey().orElse(""))
         .containsExactly("from-env", "k", "from-env");
+  }
+
+  @Test
+  void anOptionBeatsAVariableAndThenATokenFileBeatsAKey() {
+    List<ConnectOptions> seen = new ArrayList<>();
+    for (String arguments : List.of("topics", "topics --token-file own", "topics --api-key k")) {
+      Run run =
+          Run.connecting(options -> {
+            seen.add(options);
+            return broker;
+          });
+      run.environment.put("BLIPMQ_API_KEY", "from-env");
+      run.environment.put("BLIPMQ_TOKEN_FILE", "env");
+      assertThat(run.exit(arguments.split(" "))).isEqualTo(ExitCode.OK);
+    }
+
+    assertThat(seen)
+        .extracting(options -> options.tokenSource().orElse(null))
+        .containsExactly(TokenSource.file(Path.of("env")), TokenSource.file(Path.of("own")), null);
+    assertThat(seen.getLast().apiKey()).hasValue("k");
   }
 
   @Test

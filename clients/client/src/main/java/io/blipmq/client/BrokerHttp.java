@@ -3,6 +3,7 @@ package io.blipmq.client;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.TokenSource;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
@@ -11,11 +12,13 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +39,7 @@ public final class BrokerHttp {
           307 /* Temporary Redirect, to the leader */);
 
   private static final int MAX_ATTEMPTS = 32;
+  private static final long TOKEN_PAUSE_NANOS = 250_000_000;
 
   private final ConnectOptions options;
   private final List<Address> hosts;
@@ -51,7 +55,7 @@ public final class BrokerHttp {
   }
 
   /**
-   * Returns a client that uses the address, API key and TLS settings of the options. Does not
+   * Returns a client that uses the address, credentials and TLS settings of the options. Does not
    * connect.
    *
    * @throws BlipException.InvalidRequest if the address or a TLS file is invalid
@@ -81,6 +85,46 @@ public final class BrokerHttp {
    * @throws BlipException.Disconnected if no broker responds
    */
   public HttpURLConnection send(
+      String method, String path, Map<String, String> headers, Optional<byte[]> json)
+      throws IOException {
+    if (options.tokenSource().isEmpty()) {
+      return sendWith(method, path, authorized(headers, options.apiKey()), json);
+    }
+    // A file may be missing or stale for a moment, so wait for one with another token.
+    TokenSource source = options.tokenSource().get();
+    long deadlineNanos = System.nanoTime() + options.connectTimeout().toNanos();
+    @Nullable HttpURLConnection answer = null;
+    String refused = "";
+    while (true) {
+      boolean last =
+          System.nanoTime() - deadlineNanos >= 0 || Thread.currentThread().isInterrupted();
+      String token = refused;
+      try {
+        token = Tokens.fetch(source);
+      } catch (BlipException.Unauthenticated e) {
+        if (last) {
+          throw e;
+        }
+      }
+      if (!token.equals(refused)) {
+        answer = sendWith(method, path, authorized(headers, Optional.of(token)), json);
+        refused = token;
+      }
+      if (answer != null
+          && (last || answer.getResponseCode() != HttpURLConnection.HTTP_UNAUTHORIZED)) {
+        return answer;
+      }
+      LockSupport.parkNanos(TOKEN_PAUSE_NANOS);
+    }
+  }
+
+  private static Map<String, String> authorized(Map<String, String> headers, Optional<String> key) {
+    Map<String, String> all = new HashMap<>(headers);
+    key.ifPresent(each -> all.put("Authorization", "Bearer " + each));
+    return all;
+  }
+
+  private HttpURLConnection sendWith(
       String method, String path, Map<String, String> headers, Optional<byte[]> json)
       throws IOException {
     Deque<Address> next = new ArrayDeque<>();
@@ -204,9 +248,6 @@ public final class BrokerHttp {
     connection.setRequestMethod(method);
     connection.setInstanceFollowRedirects(false);
     connection.setUseCaches(false);
-    options
-        .apiKey()
-        .ifPresent(key -> connection.setRequestProperty("Authorization", "Bearer " + key));
     return connection;
   }
 }

@@ -21,8 +21,12 @@ final class ClientHandshake {
    * {@link ConnectionListener#notLeader} reports that.
    */
   interface Outcome {
-    /** The client may now publish and subscribe. */
-    void welcomed(ServerFrame.Welcome welcome);
+    /**
+     * The client may now publish and subscribe.
+     *
+     * @param loginMillis the time until the broker ends the login; 0 if it never does
+     */
+    void welcomed(ServerFrame.Welcome welcome, long loginMillis);
 
     /** The broker has rejected the client. */
     void refused(BlipException reason);
@@ -94,7 +98,7 @@ final class ClientHandshake {
       ServerFrame.Welcome welcome,
       Outcome outcome) {
     if (!welcome.authRequired()) {
-      outcome.welcomed(welcome);
+      outcome.welcomed(welcome, 0);
       return;
     }
     if (apiKey.isEmpty()) {
@@ -109,7 +113,7 @@ final class ClientHandshake {
         new Step(outcome) {
           @Override
           public void succeeded(ServerFrame frame) {
-            outcome.welcomed(welcome);
+            outcome.welcomed(welcome, frame instanceof ServerFrame.Ok ok ? ok.value() : 0);
           }
         });
     connection.flush();

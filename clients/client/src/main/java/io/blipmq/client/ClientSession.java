@@ -74,6 +74,7 @@ final class ClientSession implements ConnectionListener {
   private final ConsumerRegistry consumers = new ConsumerRegistry();
   private final Requests requests;
   private final Upload upload;
+  private final Optional<TokenRenewal> renewal;
   private final Supplier<ClientFrame> claim;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -86,6 +87,10 @@ final class ClientSession implements ConnectionListener {
   private long upSinceNanos;
   private long downSinceNanos;
   private Runnable cancelHandshakeTimer = () -> {};
+
+  /** Set while the next attempt to connect waits for a token. */
+  private @Nullable Runnable cancelTokenTimer;
+
   private final LinkedHashMap<Address, String> failures = new LinkedHashMap<>();
 
   ClientSession(
@@ -110,6 +115,7 @@ final class ClientSession implements ConnectionListener {
     publisher = new Publisher(loop, timing, config, quota, random);
     requests = new Requests(loop, timing, config);
     upload = new Upload(publisher.window());
+    renewal = options.tokenSource().map(source -> new TokenRenewal(source, this, this::tokenAsked));
   }
 
   Publisher publisher() {
@@ -124,6 +130,7 @@ final class ClientSession implements ConnectionListener {
   CompletableFuture<Void> start() {
     execute(() -> {
       downSinceNanos = timing.nanoTime();
+      renewal.ifPresent(TokenRenewal::ask);
       dialer.begin();
       dial();
     });
@@ -304,13 +311,21 @@ final class ClientSession implements ConnectionListener {
     if (ended != null) {
       return;
     }
+    if (lacksToken()) {
+      cancelTokenTimer = after(leftNanos(), this::endWithoutToken);
+      if (!failures.isEmpty()) {
+        report.disconnected(dialer.host(), renewal.orElseThrow().problem());
+      }
+      return;
+    }
+    Optional<String> key = renewal.flatMap(TokenRenewal::token).or(options::apiKey);
     long maxNanos = Math.min(config.handshake().toNanos(), Math.max(leftNanos(), 1_000_000));
     dialer.dial(
         maxNanos,
         new Dialer.Outcome() {
           @Override
           public void connected(Channel channel) {
-            greet(channel, maxNanos);
+            greet(channel, key, maxNanos);
           }
 
           @Override
@@ -325,7 +340,40 @@ final class ClientSession implements ConnectionListener {
         });
   }
 
-  private void greet(Channel channel, long maxNanos) {
+  private boolean lacksToken() {
+    return renewal.isPresent() && renewal.get().token().isEmpty();
+  }
+
+  private void tokenAsked() {
+    Runnable cancel = cancelTokenTimer;
+    if (cancel == null || ended != null) {
+      return;
+    }
+    if (lacksToken()) {
+      report.disconnected(dialer.host(), renewal.orElseThrow().problem());
+      return;
+    }
+    // A shorter attempt would only time out and hide why there was no token.
+    if (failures.isEmpty() || leftNanos() > MIN_ATTEMPT_NANOS) {
+      cancelTokenTimer = null;
+      cancel.run();
+      dialer.begin();
+      dial();
+    }
+  }
+
+  private void endWithoutToken() {
+    if (ended == null) {
+      String why = renewal.orElseThrow().problem();
+      end(
+          everUp
+              ? new BlipException.Disconnected(notRestored(why))
+              : new BlipException.Unauthenticated(why));
+      closed.complete(null);
+    }
+  }
+
+  private void greet(Channel channel, Optional<String> key, long maxNanos) {
     if (ended != null) {
       var ignored = channel.close();
       return;
@@ -348,10 +396,11 @@ final class ClientSession implements ConnectionListener {
     }
     ClientHandshake.begin(
         fresh,
-        options.apiKey(),
+        key,
         new ClientHandshake.Outcome() {
           @Override
-          public void welcomed(ServerFrame.Welcome welcome) {
+          public void welcomed(ServerFrame.Welcome welcome, long loginMillis) {
+            renewal.ifPresent(tokens -> tokens.accepted(fresh, loginMillis));
             ClientHandshake.claim(fresh, claim.get(), () -> restore(fresh, welcome));
           }
 
@@ -400,11 +449,13 @@ final class ClientSession implements ConnectionListener {
   }
 
   private void rejected(Connection fresh, BlipException reason) {
+    String why = "refused the connection: " + reason.getMessage();
     boolean hopeless =
-        reason instanceof BlipException.Unauthenticated
+        (reason instanceof BlipException.Unauthenticated
+                && !(renewal.isPresent()
+                    && renewal.get().outlasts(dialer.host() + " " + why, reason)))
             || reason instanceof BlipException.NotPermitted
             || (!everUp && reason instanceof BlipException.InvalidRequest);
-    String why = "refused the connection: " + reason.getMessage();
     if (hopeless) {
       end(BlipException.of(reason.code(), dialer.host() + " " + why));
     }
@@ -439,6 +490,7 @@ final class ClientSession implements ConnectionListener {
     cancelHandshakeTimer.run();
     boolean unanswered = connection != null && connection.endedUnanswered();
     connection = null;
+    renewal.ifPresent(TokenRenewal::disconnected);
     if (up) {
       up = false;
       downSinceNanos = timing.nanoTime();
@@ -479,7 +531,7 @@ final class ClientSession implements ConnectionListener {
       report.disconnected(dialer.host(), why);
     }
     // A shorter attempt would only time out and hide why the earlier ones failed.
-    if (leftNanos() <= MIN_ATTEMPT_NANOS) {
+    if (leftNanos() <= MIN_ATTEMPT_NANOS && !lacksToken()) {
       String all = String.join("; ", failures.values());
       end(new BlipException.Disconnected(everUp ? notRestored(all) : all));
       closed.complete(null);

@@ -10,7 +10,7 @@
  *        │                                (any thread)              (event loop)    ▼
  *        ├───────── RemoteAdmin  ───────▶ Requests ──────────────────────────▶ Connection ─▶ socket
  *        │                                                                          ▲
- *        └───── ClientSession: Dialer, ClientHandshake, Backoff, Heartbeat ─────────┘
+ *        └───── ClientSession: Dialer, ClientHandshake, TokenRenewal, Heartbeat ────┘
  * </pre>
  *
  * <p>Each client has one event loop on a daemon thread, from connecting until closing. The

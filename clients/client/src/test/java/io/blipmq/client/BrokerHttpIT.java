@@ -18,8 +18,10 @@ import java.net.ServerSocket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +83,30 @@ final class BrokerHttpIT {
       assertThatThrownBy(() -> http.send("GET", "/closes", Optional.empty()))
           .isInstanceOf(SocketException.class)
           .hasMessageNotContaining("TLS");
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  @Test
+  void waitsForATokenThatTheBrokerAccepts() throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    List<String> seen = new CopyOnWriteArrayList<>();
+    server.createContext(
+        "/",
+        exchange -> {
+          seen.add(exchange.getRequestHeaders().getFirst("Authorization"));
+          exchange.sendResponseHeaders(seen.getLast().equals("Bearer fresh") ? 204 : 401, -1);
+          exchange.close();
+        });
+    server.start();
+    try {
+      Iterator<String> tokens = List.of("", "stale", "stale", "fresh").iterator();
+      ConnectOptions to = ConnectOptions.to("127.0.0.1:" + server.getAddress().getPort());
+
+      send(to.withToken(tokens::next), "POST", "/", Optional.of("{}"));
+      assertThat(seen).containsExactly("Bearer stale", "Bearer fresh");
     } finally {
       server.stop(0);
     }

@@ -2,6 +2,7 @@ package io.blipmq.spring;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.TokenSource;
 import io.blipmq.micrometer.BlipMetrics;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Optional;
@@ -34,8 +35,11 @@ public final class BlipAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   BlipConnectionDetails blipConnectionDetails(
-      BlipProperties properties, SslProperties ssl, ObjectProvider<SslBundles> bundles) {
-    return new PropertiesConnectionDetails(properties, ssl, bundles);
+      BlipProperties properties,
+      SslProperties ssl,
+      ObjectProvider<SslBundles> bundles,
+      ObjectProvider<TokenSource> tokens) {
+    return new PropertiesConnectionDetails(properties, ssl, bundles, tokens.getIfAvailable());
   }
 
   @Bean

@@ -5,6 +5,7 @@ import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
 import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.TokenSource;
 import io.blipmq.client.BackgroundClient;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -31,11 +32,16 @@ final class BrokerConnection {
       return BlipMQ.at(url);
     }
     ConnectOptions options = ConnectOptions.to(url).withListener(this::changed);
+    TokenSource tokens = details.tokenSource();
     String key = details.apiKey();
+    if (tokens != null) {
+      options = options.withToken(tokens);
+    } else if (key != null) {
+      options = options.withApiKey(key);
+    }
     Supplier<BackgroundClient.Tls> tls = () -> tls(Objects.requireNonNull(details.sslBundle()));
     return BackgroundClient.open(
-        key == null ? options : options.withApiKey(key),
-        details.sslBundle() == null ? Optional.empty() : Optional.of(tls));
+        options, details.sslBundle() == null ? Optional.empty() : Optional.of(tls));
   }
 
   /** Returns an embedded broker that listens on a port. */

@@ -1,5 +1,7 @@
 package io.blipmq.spring;
 
+import io.blipmq.api.TokenSource;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundle;
@@ -12,9 +14,14 @@ final class PropertiesConnectionDetails implements BlipConnectionDetails {
   private final BlipProperties properties;
   private final SslProperties ssl;
   private final @Nullable SslBundles bundles;
+  private final @Nullable TokenSource tokenBean;
 
   PropertiesConnectionDetails(
-      BlipProperties properties, SslProperties ssl, ObjectProvider<SslBundles> bundles) {
+      BlipProperties properties,
+      SslProperties ssl,
+      ObjectProvider<SslBundles> bundles,
+      @Nullable TokenSource tokenBean) {
+    this.tokenBean = tokenBean;
     this.properties = properties;
     this.ssl = ssl;
     this.bundles = ssl.bundle() == null ? null : bundles.getIfAvailable();
@@ -28,6 +35,14 @@ final class PropertiesConnectionDetails implements BlipConnectionDetails {
   @Override
   public @Nullable String apiKey() {
     return properties.apiKey();
+  }
+
+  @Override
+  public @Nullable TokenSource tokenSource() {
+    String file = properties.tokenFile();
+    return tokenBean != null || file == null || file.isBlank()
+        ? tokenBean
+        : TokenSource.file(Path.of(file));
   }
 
   @Override

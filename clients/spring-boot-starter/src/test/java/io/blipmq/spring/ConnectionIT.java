@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
+import io.blipmq.api.TokenSource;
 import io.blipmq.gateway.TlsConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -131,7 +132,8 @@ final class ConnectionIT {
   private record Details(String url, String apiKey) implements BlipConnectionDetails {}
 
   @Test
-  void connectionDetailsReplaceThePropertiesAndAWrongKeyStopsTheStart() {
+  void connectionDetailsReplaceThePropertiesAndAWrongKeyStopsTheStart(@TempDir Path folder)
+      throws Exception {
     Authenticator keys =
         new Authenticator() {
           @Override
@@ -146,6 +148,16 @@ final class ConnectionIT {
         };
     try (QuickRetryBroker broker = new QuickRetryBroker(QuickRetryBroker.on(0), keys)) {
       assertWorks(broker.application().withPropertyValues("blipmq.api-key=right"));
+      Path file = Files.writeString(folder.resolve("token"), "right\r\n");
+      assertWorks(
+          broker
+              .application()
+              .withPropertyValues("blipmq.api-key=wrong", "blipmq.token-file=" + file));
+      assertWorks(
+          broker
+              .application()
+              .withPropertyValues("blipmq.token-file=missing")
+              .withBean(TokenSource.class, () -> () -> "right"));
       assertWorks(
           QuickRetryBroker.applicationFor(Ports.reserve())
               .withBean(Details.class, () -> new Details("127.0.0.1:" + broker.port(), "right")));

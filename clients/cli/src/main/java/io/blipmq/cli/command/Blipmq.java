@@ -4,12 +4,15 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.TokenSource;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.TokenFile;
 import io.blipmq.api.internal.WildcardHint;
 import io.blipmq.cli.shell.Failure;
 import io.blipmq.cli.shell.Shell;
 import io.blipmq.cli.shell.TlsAdvice;
 import io.blipmq.client.BrokerHttp;
+import io.blipmq.client.Tokens;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +47,7 @@ import tools.jackson.databind.JsonNode;
     footer = {
       "",
       "Environment: BLIPMQ_ADDR, BLIPMQ_API_KEY (safer than --api-key, which",
-      "other users of the machine can see in the process list).",
+      "other users of the machine can see in the process list), BLIPMQ_TOKEN_FILE.",
       "",
       "Exit codes: 0 success, 1 refused or failed, 2 invalid usage, 3 broker",
       "unreachable, 4 not permitted, 130 and 143 interrupted by Ctrl+C and SIGTERM."
@@ -78,6 +81,13 @@ public final class Blipmq implements Runnable {
       paramLabel = "KEY",
       description = "The API key, if the broker requires one. Default: BLIPMQ_API_KEY.")
   private @Nullable String apiKey;
+
+  @Option(
+      names = "--token-file",
+      scope = ScopeType.INHERIT,
+      paramLabel = "FILE",
+      description = "A file with a token, read again to renew it. Default: BLIPMQ_TOKEN_FILE.")
+  private @Nullable Path tokenFile;
 
   @Option(
       names = "--tls",
@@ -177,8 +187,23 @@ public final class Blipmq implements Runnable {
     return tls || trusted != null || certificate != null || certificateKey != null;
   }
 
-  /** Returns the API key from {@code --api-key} or the environment. */
-  public Optional<String> apiKey() {
+  /**
+   * Returns the present token of the file, or else the API key, for a command that cannot renew.
+   */
+  public Optional<String> credential() {
+    return tokenSource().map(Tokens::fetch).or(this::apiKey);
+  }
+
+  /** An option takes precedence over a variable, and then a token file over an API key. */
+  private Optional<TokenSource> tokenSource() {
+    return Optional.ofNullable(tokenFile)
+        .or(() ->
+            Optional.ofNullable(apiKey == null ? shell.variable(TokenFile.VARIABLE) : null)
+                .map(Path::of))
+        .map(TokenSource::file);
+  }
+
+  private Optional<String> apiKey() {
     return Optional.ofNullable(apiKey != null ? apiKey : shell.variable("BLIPMQ_API_KEY"))
         // Normalize it as the client does, because bench sends the key without the client.
         .flatMap(key -> ConnectOptions.to(address()).withApiKey(key).apiKey());
@@ -299,7 +324,10 @@ public final class Blipmq implements Runnable {
   private ConnectOptions options(String address) {
     ConnectOptions options = ConnectOptions.to(address).withConnectTimeout(connectTimeout);
     ConnectOptions encrypted = tls().map(options::withTls).orElse(options);
-    return apiKey().map(encrypted::withApiKey).orElse(encrypted);
+    return tokenSource()
+        .map(encrypted::withToken)
+        .or(() -> apiKey().map(encrypted::withApiKey))
+        .orElse(encrypted);
   }
 
   private Optional<TlsOptions> tls() {

@@ -279,7 +279,7 @@ public final class BenchCommand implements Callable<Integer> {
     long most = messages != null ? messages : !duration.isZero() ? 0 : 100_000;
     return new Plan(
         broker,
-        blipmq.apiKey(),
+        blipmq.credential(),
         new Plan.Shape(
             publishers, subscribers, topics, (int) Math.min(messageBytes, Integer.MAX_VALUE), qos),
         new Plan.Flow(most, duration, rate, window, warmup));

@@ -128,8 +128,10 @@ public record Failure(int exitCode, String name, int code, String text) {
             : "; is a broker running there? Start one with `blipmq start`, or set --addr";
       }
       case UNAUTHENTICATED ->
-          "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys (users with passwords"
-              + " log in only over MQTT and Redis)";
+          text.contains("token")
+              ? "; put a valid token into the file that --token-file names"
+              : "; set BLIPMQ_API_KEY to one of the broker's allowed_api_keys (users with passwords"
+                  + " log in only over MQTT and Redis)";
       case TOO_LARGE ->
           text.contains("max_message_size_bytes")
               ? ""

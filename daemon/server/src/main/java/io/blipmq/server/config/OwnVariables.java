@@ -18,6 +18,7 @@ final class OwnVariables {
       Set.of(
           "BLIPMQ_ADDR",
           "BLIPMQ_API_KEY",
+          "BLIPMQ_TOKEN_FILE",
           "BLIPMQ_WORKER_NAME",
           "BLIPMQ_CONFIG",
           "BLIPMQ_HEAP",
