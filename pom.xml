@@ -91,6 +91,7 @@
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.17.4</micrometer.version>
     <netty.version>4.2.21.Final</netty.version> <!-- newer ones disable epoll: see docs/decisions/protocols.md -->
+    <nimbus.version>10.10</nimbus.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <ratis.version>3.3.0</ratis.version>
@@ -169,6 +170,11 @@
         <groupId>com.google.flatbuffers</groupId>
         <artifactId>flatbuffers-java</artifactId>
         <version>${flatbuffers.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>tools.jackson</groupId>

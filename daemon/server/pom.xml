@@ -48,6 +48,10 @@
       <groupId>io.blipmq</groupId>
       <artifactId>blipmq-wire</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+    </dependency>
     <!-- SLF4J and Logback are for the daemon. A program keeps its own logging. -->
     <dependency>
       <groupId>org.slf4j</groupId>

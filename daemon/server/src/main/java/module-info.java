@@ -4,6 +4,7 @@
  */
 @SuppressWarnings("module") // internal: exported only to modules that are compiled later
 module io.blipmq.server {
+  requires com.nimbusds.jose.jwt;
   requires transitive io.blipmq.api;
   requires transitive io.blipmq.cluster;
   requires transitive io.blipmq.connectors;

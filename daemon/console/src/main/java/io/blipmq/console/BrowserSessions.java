@@ -2,6 +2,7 @@ package io.blipmq.console;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Secret;
 import io.blipmq.gateway.connection.auth.TokenSecret;
@@ -96,6 +97,11 @@ final class BrowserSessions implements Authenticator {
   }
 
   @Override
+  public JwtLogins jwts() {
+    return keys.jwts();
+  }
+
+  @Override
   public Optional<TokenSecret> tokenSecret() {
     return keys.tokenSecret();
   }
@@ -151,6 +157,10 @@ final class BrowserSessions implements Authenticator {
       // The cookie would be valid on other ports, and after the certificate's revocation.
       throw new BlipException.NotPermitted(
           "a certificate cannot log in to the console; use an API key on another listener");
+    }
+    if (principal.isJwt()) {
+      // The cookie would outlive the token.
+      throw new BlipException.NotPermitted("a JWT cannot log in to the console; use an API key");
     }
     byte[] secret = new byte[RANDOM_BYTES];
     random.nextBytes(secret);

@@ -15,7 +15,6 @@ import io.blipmq.journal.JournalConfig;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.metrics.StatusPages;
-import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,13 +30,12 @@ import java.util.function.LongSupplier;
 public final class BlipServer implements AutoCloseable {
   private final StatusPages pages;
   private final Optional<Gateway> status;
-  private final PasswordUsers users;
+  private final Logins logins;
   private final Serving serving;
   private final AtomicBoolean closing = new AtomicBoolean();
 
-  private BlipServer(
-      StatusPages pages, Optional<Gateway> status, PasswordUsers users, Serving serving) {
-    this.users = users;
+  private BlipServer(StatusPages pages, Optional<Gateway> status, Logins logins, Serving serving) {
+    this.logins = logins;
     this.pages = pages;
     this.status = status;
     this.serving = serving;
@@ -81,23 +79,26 @@ public final class BlipServer implements AutoCloseable {
       Optional<Gateway> status = openPages(config, pages);
       status.ifPresent(opened::add);
       check(config.gateway());
-      PasswordUsers users = new PasswordUsers(config.users());
-      pages.userFiles(new UserFilesCheck(users)::reason);
+      Logins logins = Logins.open(config);
+      opened.add(logins.jwts());
+      logins.jwts().start();
+      pages.userFiles(new UserFilesCheck(logins.users())::reason);
+      pages.jwtKeys(new JwtKeysCheck(logins.jwts())::reason);
       Serving serving;
       if (config.cluster().isPresent()) {
-        serving = ClusterMember.start(config, pages, port(status), users, recovered, before);
+        serving = ClusterMember.start(config, pages, port(status), logins, recovered, before);
       } else {
         RunningBroker.GatewayOpener opener = embedded ? withPages(pages) : Gateway::start;
         var process =
             new RunningBroker.Context(
-                config, pages, port(status), opener, users, Optional.empty(), embedded);
+                config, pages, port(status), opener, logins, Optional.empty(), embedded);
         RunningBroker life = single(process, recovered);
         life.report(port(status), before, !embedded);
         serving = life;
       }
       pages.watch();
       opened.keep();
-      return new BlipServer(pages, status, users, serving);
+      return new BlipServer(pages, status, logins, serving);
     }
   }
 
@@ -157,13 +158,17 @@ public final class BlipServer implements AutoCloseable {
     return serving.port();
   }
 
-  /** Reloads certificates, the password file and the ACL file. An invalid file grants nothing. */
+  /**
+   * Reloads certificates, signing keys, the password file and the ACL file. An invalid file grants
+   * nothing.
+   */
   public void reload() {
     Logger log = Logger.of(BlipServer.class);
     serving.reloadCertificates();
+    logins.jwts().refresh();
     try {
-      users.reload();
-      log.info("event=reloaded users={}", users.count());
+      logins.users().reload();
+      log.info("event=reloaded users={}", logins.users().count());
     } catch (ConfigException e) {
       e.problems().forEach(problem -> log.warn("event=reload_failed reason=\"{}\"", problem));
     }
@@ -188,6 +193,7 @@ public final class BlipServer implements AutoCloseable {
     if (closing.compareAndSet(false, true)) {
       pages.stopping();
       serving.close();
+      logins.jwts().close();
       pages.close();
       status.ifPresent(Gateway::close);
     }

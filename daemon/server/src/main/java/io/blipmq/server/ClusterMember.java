@@ -18,7 +18,6 @@ import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.ClusterRequests;
 import io.blipmq.server.operations.FollowedKeys;
-import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
@@ -57,17 +56,17 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       ClusterConfig cluster,
       StatusPages pages,
       OptionalInt statusPort,
-      PasswordUsers users)
+      Logins logins)
       throws StartFailedException {
     this.config = cluster;
     this.pages = pages;
-    this.followed = new FollowedKeys(config.keys(), users);
+    this.followed = new FollowedKeys(config.keys(), logins.users(), logins.jwts());
     this.ports = listen(config);
     RunningBroker.GatewayOpener opener =
         (same, broker, keys, more) -> ports.lead(broker, keys, more);
     this.process =
         new RunningBroker.Context(
-            config, pages, statusPort, opener, users, Optional.of(this), false);
+            config, pages, statusPort, opener, logins, Optional.of(this), false);
   }
 
   private NodeGateway listen(ServerConfig server) throws StartFailedException {
@@ -118,15 +117,15 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       ServerConfig config,
       StatusPages pages,
       OptionalInt statusPort,
-      PasswordUsers users,
+      Logins logins,
       Runnable started,
       long beforeNanos)
       throws StartFailedException {
     ClusterConfig cluster = config.cluster().orElseThrow();
-    ClusterMember member = new ClusterMember(config, cluster, pages, statusPort, users);
+    ClusterMember member = new ClusterMember(config, cluster, pages, statusPort, logins);
     try {
       ClusterNode node = ClusterNode.start(cluster, config.journal().orElseThrow(), member);
-      node.compareKeys(config.keys().fingerprint());
+      node.compareKeys(config.loginFingerprint());
       member.node = node;
     } catch (BlipException e) {
       member.ports.close();

@@ -21,7 +21,6 @@ import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.DaemonRequests;
 import io.blipmq.server.operations.Keys;
-import io.blipmq.server.operations.PasswordUsers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -70,7 +69,7 @@ final class RunningBroker implements BlipServer.Serving {
       StatusPages pages,
       OptionalInt statusPort,
       GatewayOpener opener,
-      PasswordUsers users,
+      Logins logins,
       Optional<Cluster> cluster,
       boolean embedded) {}
 
@@ -112,7 +111,7 @@ final class RunningBroker implements BlipServer.Serving {
         broker.enableHistoryPacking(HEADROOM::packed);
       }
       recovered.run();
-      Keys keys = new Keys(config.keys(), process.users());
+      Keys keys = new Keys(config.keys(), process.logins().users(), process.logins().jwts());
       keys.open(broker);
       DaemonRequests requests = new DaemonRequests(config, keys, journal, process.cluster());
       // A new connector carries only later messages, so it must exist before clients can publish.
@@ -125,7 +124,7 @@ final class RunningBroker implements BlipServer.Serving {
       gateway.whenFailed(broker::fail);
       broker.afterFailure(() -> Supervisor.startPlatformTask("blipmq-stop", gateway::abort));
       keys.whenRevoked(key -> gateway.reviewLogins(LoginReview.ending(key.name())));
-      process.users().whenChanged(gateway::reviewLogins);
+      process.logins().users().whenChanged(gateway::reviewLogins);
       requests.listening(gateway.addresses());
       if (keys.required() && isPublic(config.metrics())) {
         process.pages().guardNames(new NameGuard(keys, gateway.stats()));
@@ -190,7 +189,8 @@ final class RunningBroker implements BlipServer.Serving {
             .filter(at -> process.statusPort().isEmpty());
     List<Check> checks = new ArrayList<>();
     checks.add(new ListenerCheck(gateway.addresses(), keys::required, missing));
-    checks.add(new UserFilesCheck(process.users()));
+    checks.add(new UserFilesCheck(process.logins().users()));
+    checks.add(new JwtKeysCheck(process.logins().jwts()));
     config.journal().ifPresent(journal -> checks.add(new DiskCheck(journal.folder())));
     return checks;
   }

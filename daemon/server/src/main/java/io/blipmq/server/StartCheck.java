@@ -57,6 +57,7 @@ final class StartCheck {
   static List<String> run(ServerConfig config) throws StartFailedException {
     StartCheck check = new StartCheck(config);
     check.listeners();
+    var ignored = Logins.open(config);
     check.cluster();
     check.connectors();
     if (config.journal().isPresent()) {

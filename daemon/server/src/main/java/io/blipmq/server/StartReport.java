@@ -77,7 +77,11 @@ record StartReport(
       LOG.info(
           "No API keys are set: everyone {} can publish and read.", audience(gateway.addresses()));
     }
-    if (hasOnlyUsers() && config.users().certificates().isPresent()) {
+    if (hasOnlyUsers() && !config.jwts().isEmpty()) {
+      LOG.info(
+          "There are no API keys: clients log in with tokens. For the console, set"
+              + " auth.allowed_api_keys.");
+    } else if (hasOnlyUsers() && config.users().certificates().isPresent()) {
       LOG.info(
           "There are no API keys: only certificates and users can log in. To manage the broker, set"
               + " auth.allowed_api_keys.");

@@ -18,7 +18,6 @@ import io.blipmq.gateway.Gateway;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.metrics.StatusPages;
-import io.blipmq.server.operations.PasswordUsers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -154,7 +153,7 @@ final class ConnectorsIT {
               new StatusPages(1, 1),
               OptionalInt.empty(),
               opener,
-              new PasswordUsers(config.users()),
+              Logins.open(config),
               Optional.empty(),
               false);
       try (var _ =

@@ -19,7 +19,7 @@ public enum Cause {
   ADMINISTRATOR,
   /** The key, user or certificate of the connection has ended, or has lost a permission. */
   KEY_REVOKED,
-  /** The connection's browser token has expired. */
+  /** The connection's browser token or JWT has expired. */
   TOKEN_EXPIRED,
   NOT_LEADER,
   PROTOCOL_ERROR(

@@ -302,8 +302,8 @@ public final class ClientConnection {
   }
 
   /**
-   * Closes the connection because its key, password, certificate or token has ended, or because it
-   * has lost a permission. Nothing more is done in its name: an MQTT will is discarded.
+   * Closes the connection because its key, password, certificate or browser token has ended, or
+   * because it has lost a permission. Nothing more is done in its name: an MQTT will is discarded.
    */
   public void endLogin(Cause cause, String detail) {
     loginEnded = true;

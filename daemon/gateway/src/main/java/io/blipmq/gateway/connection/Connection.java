@@ -67,6 +67,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     done.run();
   }
 
+  /** Called when the client's JWT has expired. Nothing more may be begun or delivered for it. */
+  protected abstract void jwtExpired();
+
   // ---- components
 
   public final GatewayServices services() {
@@ -131,6 +134,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   protected final void actAs(Principal principal) {
     loggedIn = true;
     become(principal);
+    TokenExpiry.watch(context.channel(), services);
   }
 
   /** Takes the result of a login, and returns the refusal, if any. */
@@ -140,8 +144,18 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
           new BlipException.Unauthenticated(
               "the API key is not valid, or the user name or password is wrong"));
     }
+    Principal held = access.principal();
+    Principal next = checked.get();
+    // What the connection has opened must not outlast the token under another login.
+    if (held.isJwt()
+        && !(next.name().equals(held.name()) && next.permissions().keeps(held.permissions()))) {
+      return Optional.of(
+          new BlipException.Conflict(
+              "only a token with the same issuer and subject, and at least the same permissions,"
+                  + " renews this login; use a new connection"));
+    }
     loginClientId = login.clientId();
-    actAs(checked.get());
+    actAs(next);
     return Optional.empty();
   }
 

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.Broker;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.Limits;
@@ -11,8 +12,10 @@ import io.netty.channel.Channel;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a gateway that every protocol uses.
@@ -88,13 +91,36 @@ public record GatewayServices(
     return principal;
   }
 
+  /** Returns whether a credential is for {@link #verifyJwt}, and so is no key or password. */
+  public boolean isJwt(@Nullable String credential) {
+    return credential != null && authenticator.jwts().isFor(credential);
+  }
+
+  /** Like {@link JwtLogins#verify}, and counts a refusal. */
+  public CompletableFuture<Principal> verifyJwt(String token) {
+    CompletableFuture<Principal> verified = authenticator.jwts().verify(token);
+    if (verified.state() != Future.State.SUCCESS) {
+      var ignored =
+          verified.whenComplete((principal, failure) -> {
+            if (failure != null
+                && verified.exceptionNow() instanceof BlipException.Unauthenticated) {
+              stats.countAuthenticationFailure();
+            }
+          });
+    }
+    return verified;
+  }
+
   /**
-   * Returns the principal for a login: the owner of an API key, a user, or an anonymous client. The
-   * result is empty if the login is refused. It completes immediately, unless {@code Users.check}
-   * has to hash a password.
+   * Returns the principal for a login: the owner of an API key or a JWT, a user, or an anonymous
+   * client. The result is empty if the login is refused, or fails as {@link JwtLogins#verify} does.
+   * It completes immediately, unless a password has to be hashed or a signing key fetched.
    */
   public CompletableFuture<Optional<Principal>> login(Login login) {
     String key = login.key();
+    if (key != null && isJwt(key)) {
+      return verifyJwt(key).thenApply(Optional::of);
+    }
     Optional<Principal> found = key == null ? Optional.empty() : authenticator.authenticate(key);
     String user = login.userName();
     if (found.isEmpty() && user != null && authenticator.users().has(user)) {

@@ -18,6 +18,7 @@ import io.netty.channel.ChannelHandlerContext;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("NullAway.Init") // acquire initializes the fields before any other call
 public abstract class StreamConnection extends Connection {
-  private static final String PASSWORDS_BUSY =
-      "too many password checks are pending; connect again later";
+  /** How long a connection whose JWT has expired waits for the answers that it owes. */
+  private static final long LAST_ANSWERS_MILLIS = 1_000;
 
   private final int maxUnanswered;
   private OutboundBuffer outbound;
@@ -41,15 +42,11 @@ public abstract class StreamConnection extends Connection {
   private InboundBuffer inbound;
   private PublishAnswers answers;
   private FeedScheduler scheduler;
-  private @Nullable CompletableFuture<?> passwordCheck;
-
-  /** Whether the users have changed during the password check, so that its result may be stale. */
-  private boolean passwordCheckStale;
-
-  private boolean loginOverdue;
+  private @Nullable PendingLogin pendingLogin;
   private boolean paused;
   private boolean closing;
   private boolean finishing;
+  private boolean expired;
   private Runnable finished = () -> {};
   private String lastText = "";
   private @Nullable String lastName;
@@ -100,6 +97,11 @@ public abstract class StreamConnection extends Connection {
     closeNow();
   }
 
+  /** Closes the connection because its JWT has expired. May be overridden to say so. */
+  protected void closeForExpiry() {
+    close(Cause.TOKEN_EXPIRED, "");
+  }
+
   // ---- components
 
   public final OutboundBuffer outbound() {
@@ -121,7 +123,7 @@ public abstract class StreamConnection extends Connection {
     return !isClosing()
         && !paused
         && !finishing
-        && passwordCheck == null
+        && pendingLogin == null
         && !awaitsAnswer()
         && !outbound.overfull();
   }
@@ -146,7 +148,7 @@ public abstract class StreamConnection extends Connection {
     proceed();
   }
 
-  private void proceed() {
+  final void proceed() {
     if (!isClosing()) {
       inbound.feed();
       write();
@@ -157,76 +159,58 @@ public abstract class StreamConnection extends Connection {
     if (!isClosing()) {
       writeDue();
       outbound.flush();
-      if (finishing && !owesAnswers()) {
+      if (expired) {
+        if (answers.isEmpty() && !owesAnswers()) {
+          closeForExpiry();
+        }
+      } else if (finishing && !owesAnswers()) {
         closeForShutdown();
       }
     }
   }
 
   /**
-   * Logs the client in with an API key, with a user name and password, or as anonymous. A password
-   * is checked on another thread, and the next command waits for that.
+   * Logs the client in with an API key or a JWT, with a user name and password, or as anonymous.
+   * The next command waits while another thread checks a password or fetches a signing key.
    *
-   * @param outcome gets the refusal, if any: {@link BlipException.Unauthenticated}, or {@link
-   *     BlipException.QueueFull} if too many checks wait. Not called if the connection ends first.
+   * @param outcome gets the refusal, if any: {@link BlipException.Unauthenticated}, {@link
+   *     BlipException.QueueFull} if too many checks wait, {@link BlipException.ShuttingDown} if a
+   *     signing key cannot be fetched, or {@link BlipException.Conflict} if the login cannot renew
+   *     the connection's JWT. Not called if the connection ends first.
    */
   public final void logIn(Login login, Consumer<Optional<BlipException>> outcome) {
     CompletableFuture<Optional<Principal>> checked = services().login(login);
+    var pending = new PendingLogin(this, login, checked, outcome);
     if (checked.isDone()) {
-      outcome.accept(admit(login, checked));
-      return;
+      pending.finish();
+    } else {
+      pendingLogin = pending;
+      var ignored = checked.whenComplete((principal, failure) -> mailbox().post(pending));
     }
-    passwordCheck = checked;
-    passwordCheckStale = false;
-    Mailbox.Letter done =
-        new Mailbox.Letter() {
-          @Override
-          protected void read() {
-            passwordCheck = null;
-            if (!isClosing()) {
-              if (passwordCheckStale && !loginOverdue && isAccepted(checked)) {
-                logIn(login, outcome);
-              } else {
-                outcome.accept(admit(login, checked));
-              }
-              proceed();
-              if (loginOverdue && !isLoggedIn()) {
-                close(Cause.QUEUE_FULL, PASSWORDS_BUSY);
-              }
-            }
-          }
-        };
-    var ignored = checked.whenComplete((principal, failure) -> mailbox().post(done));
+  }
+
+  final void loginChecked() {
+    pendingLogin = null;
   }
 
   /**
-   * Refuses a login that still waits for its password check when the hello timeout passes, and then
-   * closes the connection. Returns false if no login waits.
+   * Refuses a login that still waits for its check when the hello timeout passes, and then closes
+   * the connection. Returns false if no login waits.
    */
   final boolean abandonPasswordCheck() {
-    if (passwordCheck == null) {
+    if (pendingLogin == null) {
       return false;
     }
-    loginOverdue = true;
-    passwordCheck.cancel(false);
+    pendingLogin.abandon();
     return true;
   }
 
   @Override
   void reviewed(Permissions now) {
-    passwordCheckStale = true;
+    if (pendingLogin != null) {
+      pendingLogin.usersChanged();
+    }
     super.reviewed(now);
-  }
-
-  private static boolean isAccepted(CompletableFuture<Optional<Principal>> checked) {
-    return !checked.isCompletedExceptionally() && checked.join().isPresent();
-  }
-
-  private Optional<BlipException> admit(
-      Login login, CompletableFuture<Optional<Principal>> checked) {
-    return checked.isCompletedExceptionally()
-        ? Optional.of(new BlipException.QueueFull(PASSWORDS_BUSY))
-        : admit(login, checked.join());
   }
 
   // ---- publishing
@@ -384,6 +368,21 @@ public abstract class StreamConnection extends Connection {
   }
 
   @Override
+  protected final void jwtExpired() {
+    if (isClosing() || expired) {
+      return;
+    }
+    expired = true;
+    client().closing(Cause.TOKEN_EXPIRED, "");
+    closeWhenAnswered();
+    write();
+    if (!isClosing()) {
+      var ignored =
+          executor().schedule(this::closeForExpiry, LAST_ANSWERS_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  @Override
   protected final void finish(Runnable done) {
     finished = done;
     closeWhenAnswered();
@@ -426,8 +425,8 @@ public abstract class StreamConnection extends Connection {
 
   @Override
   final void release() {
-    if (passwordCheck != null) {
-      passwordCheck.cancel(false);
+    if (pendingLogin != null) {
+      pendingLogin.abandon();
     }
     inbound.release();
     outbound.discard();

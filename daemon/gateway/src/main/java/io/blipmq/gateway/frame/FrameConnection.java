@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ClientFrameDecoder;
 import io.blipmq.wire.FrameDescriptor;
@@ -13,6 +14,7 @@ import io.blipmq.wire.PollFrameCodec;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,18 +139,43 @@ final class FrameConnection extends StreamConnection {
     String key = apiKey(payload);
     if (session == null) {
       refuse(correlationId, Nacks.INVALID, "HELLO not performed");
+    } else if (key != null && services().isJwt(key) && (!isLoggedIn() || isRenewable())) {
+      logIn(new Login(null, key, ""), refusal -> answerJwt(correlationId, refusal));
+      return;
     } else if (isLoggedIn()) {
       refuse(correlationId, Nacks.INVALID, "already authenticated");
     } else if (key == null) {
       refuse(correlationId, Nacks.INVALID, "invalid AUTH payload");
     } else if (!authenticate(key)) {
       refuse(correlationId, Nacks.UNAUTHENTICATED, "invalid API key");
-    } else if (session instanceof PollSession) {
-      PollFrameCodec.ack(outbound().buffer(), correlationId, 0);
     } else {
-      ServerFrameEncoder.encode(outbound().buffer(), correlationId, new ServerFrame.Ok(0));
+      accept(correlationId, 0);
     }
     finishHandshake();
+  }
+
+  private boolean isRenewable() {
+    return access().principal().isJwt();
+  }
+
+  /** Tells the client how long its token lasts, so that it needs no clock like the broker's. */
+  private void answerJwt(long correlationId, Optional<BlipException> refusal) {
+    if (refusal.isPresent()) {
+      Nacks.write(outbound(), correlationId, refusal.get());
+    } else {
+      long nowMillis = services().broker().clock().millis();
+      accept(correlationId, Math.max(1, access().principal().expiresMillis() - nowMillis));
+    }
+    finishHandshake();
+  }
+
+  private void accept(long correlationId, long remainingMillis) {
+    if (session instanceof PollSession) {
+      PollFrameCodec.ack(outbound().buffer(), correlationId, 0);
+    } else {
+      ServerFrameEncoder.encode(
+          outbound().buffer(), correlationId, new ServerFrame.Ok(remainingMillis));
+    }
   }
 
   private static @Nullable String apiKey(ByteBuf payload) {

@@ -10,18 +10,43 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /** Reads a request's API key, which is its bearer token [RFC 6750]. Stateless. */
 public final class ApiKey {
+  private static final String BEARER = "Bearer ";
+
   private ApiKey() {}
 
   /**
-   * Returns the principal that sends a request.
+   * Returns the principal that sends a request, without waiting.
    *
    * @throws BlipException.Unauthenticated if its key is invalid, or missing where one is required
+   * @throws BlipException.ShuttingDown if the signing key of its JWT is not known yet
    */
   public static Principal principal(HttpRequest head, Query query, GatewayServices services) {
-    Optional<String> key = of(head, query);
+    return now(login(of(head, query), services));
+  }
+
+  /** Returns the result of a login, or throws as {@link #principal} does. */
+  public static Principal now(CompletableFuture<Principal> login) {
+    if (login.state() == Future.State.SUCCESS) {
+      return login.resultNow();
+    }
+    throw login.isDone() && login.exceptionNow() instanceof BlipException refusal
+        ? refusal
+        : new BlipException.ShuttingDown("the token was not checked in time; try again");
+  }
+
+  /** Like {@link #principal}, but the result for a JWT may fail, or wait for its signing key. */
+  static CompletableFuture<Principal> login(Optional<String> key, GatewayServices services) {
+    return key.filter(services::isJwt)
+        .map(services::verifyJwt)
+        .orElseGet(() -> CompletableFuture.completedFuture(owner(key, services)));
+  }
+
+  private static Principal owner(Optional<String> key, GatewayServices services) {
     if (key.isEmpty()) {
       if (services.authenticator().required()) {
         throw new BlipException.Unauthenticated(
@@ -37,24 +62,19 @@ public final class ApiKey {
         .orElseThrow(() -> new BlipException.Unauthenticated("invalid API key"));
   }
 
-  /** Returns whether the request has a browser token in place of a key. */
-  static boolean isToken(HttpRequest head, Query query) {
-    return of(head, query).filter(Token::isToken).isPresent();
-  }
-
   /**
    * Returns whether the request has a bearer token in a header. Unlike a cookie or a password, a
    * browser never adds one by itself, and a foreign page cannot send one.
    */
   public static boolean isInHeader(HttpHeaders headers) {
-    return bearer(headers).isPresent();
+    return isBearer(authorization(headers));
   }
 
   /**
    * Returns the key from the header or, for reads where browsers cannot set one, from the query. A
    * header of another scheme belongs to a proxy, such as the Basic authentication of a site.
    */
-  private static Optional<String> of(HttpRequest head, Query query) {
+  static Optional<String> of(HttpRequest head, Query query) {
     Optional<String> key = bearer(head.headers());
     return key.isEmpty() && head.method().equals(HttpMethod.GET)
         ? query.text(Query.ACCESS_TOKEN)
@@ -63,9 +83,17 @@ public final class ApiKey {
 
   /** Returns the key in the Authorization header, if there is one. */
   public static Optional<String> bearer(HttpHeaders headers) {
-    String[] parts = headers.get(HttpHeaderNames.AUTHORIZATION, "").trim().split(" +", 2);
-    return parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")
-        ? Optional.of(Percent.headerText("Authorization", parts[1].trim()))
+    String value = authorization(headers);
+    return isBearer(value)
+        ? Optional.of(Percent.headerText("Authorization", value.substring(BEARER.length()).trim()))
         : Optional.empty();
+  }
+
+  private static String authorization(HttpHeaders headers) {
+    return headers.get(HttpHeaderNames.AUTHORIZATION, "").trim();
+  }
+
+  private static boolean isBearer(String value) {
+    return value.regionMatches(true, 0, BEARER, 0, BEARER.length());
   }
 }

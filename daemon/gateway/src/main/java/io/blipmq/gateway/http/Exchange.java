@@ -10,6 +10,7 @@ import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishedTopics;
+import io.blipmq.gateway.connection.TokenExpiry;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -44,6 +45,7 @@ public final class Exchange {
   private Releasable releasable = NOTHING;
   private @Nullable Future<?> loginCheck;
   private boolean streaming;
+  private boolean endless;
   private volatile boolean over;
   private volatile boolean unanswered;
 
@@ -104,6 +106,9 @@ public final class Exchange {
   /** Registers a resource to be notified when the exchange ends. */
   public void hold(Releasable what) {
     releasable = what;
+    if (access.principal().isJwt()) {
+      TokenExpiry.watch(connection.context().channel(), services());
+    }
     if (login.isPresent()) {
       checkLoginLater();
     }
@@ -235,6 +240,7 @@ public final class Exchange {
   /** Begins a response that continues until the peer disconnects. */
   public void stream(String contentType, Map<String, String> headers) {
     streaming = true;
+    endless = true;
     connection.stream(contentType, headers);
   }
 
@@ -276,6 +282,15 @@ public final class Exchange {
   }
 
   // ---- for the connection
+
+  /** Ends an event stream, and answers a waiting request as if its time were up. */
+  void jwtExpired() {
+    if (endless) {
+      connection().close(Cause.TOKEN_EXPIRED, "");
+    } else {
+      releasable.goingDown();
+    }
+  }
 
   Releasable held() {
     return releasable;

@@ -6,7 +6,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Connection;
 import io.blipmq.gateway.connection.HandshakeTimeout;
-import io.blipmq.gateway.connection.token.TokenExpiry;
+import io.blipmq.gateway.connection.TokenExpiry;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   IDLE ── head ──▶ RECEIVING ── end of the body ──▶ ANSWERING ── answer written ──▶ IDLE
  *              └───▶ REFUSING (the body is thrown away) ──▶ ANSWERING ──▶ … or CLOSING
  * </pre>
+ *
+ * <p>A head whose JWT has an unknown signing key is WAITING first.
  */
 final class HttpConnection extends Connection {
   private static final Logger LOG = Logger.of(HttpConnection.class);
@@ -49,10 +52,15 @@ final class HttpConnection extends Connection {
       new RequestAdmission.Answered(Response.empty(HttpResponseStatus.OK));
   private final Body body;
   private int discarded;
+
+  /** The parts that the decoder has produced together with a waiting head. */
+  private final ArrayDeque<HttpContent> early = new ArrayDeque<>(0);
+
   private @Nullable Exchange exchange;
 
   private enum State {
     IDLE,
+    WAITING,
     RECEIVING,
     REFUSING,
     ANSWERING,
@@ -89,6 +97,8 @@ final class HttpConnection extends Connection {
   protected void closed() {
     state = State.CLOSING;
     body.release();
+    early.forEach(HttpContent::release);
+    early.clear();
     if (timer != null) {
       timer.end();
     }
@@ -128,10 +138,27 @@ final class HttpConnection extends Connection {
     head = request;
     discarded = 0;
     transmission().begin(request);
-    requestAdmission = RequestAdmission.of(request, httpContext);
-    if (requestAdmission instanceof RequestAdmission.Admitted admitted) {
+    admit(request, RequestAdmission.of(request, httpContext));
+  }
+
+  private void admit(HttpRequest request, RequestAdmission decision) {
+    requestAdmission = decision;
+    if (decision instanceof RequestAdmission.Waiting waiting) {
+      state = State.WAITING;
+      requestGate.want(false);
+      watch().off();
+      var ignored =
+          waiting
+              .login()
+              .whenComplete(
+                  (principal, failure) -> executor().execute(() -> resume(request, waiting)));
+      return;
+    }
+    if (decision instanceof RequestAdmission.Admitted admitted) {
       client().introduced("http", admitted.principal(), "");
-      TokenExpiry.watch(context().channel(), services());
+      if (admitted.principal().holdsToken()) {
+        TokenExpiry.watch(context().channel(), services());
+      }
     }
     watch().receiving(httpContext.config().requestTimeout().toMillis());
     state =
@@ -146,6 +173,24 @@ final class HttpConnection extends Connection {
     }
   }
 
+  private void resume(HttpRequest request, RequestAdmission.Waiting waiting) {
+    if (state != State.WAITING) {
+      return;
+    }
+    admit(request, waiting.outcome(request, httpContext));
+    while (state != State.WAITING && !early.isEmpty()) {
+      HttpContent content = early.removeFirst();
+      try {
+        take(content);
+      } finally {
+        content.release();
+      }
+    }
+    if (state == State.RECEIVING || state == State.REFUSING) {
+      requestGate.want(true);
+    }
+  }
+
   private static boolean mayNotBeDiscarded(HttpRequest request) {
     return HttpUtil.is100ContinueExpected(request)
         || HttpUtil.getContentLength(request, 0L) > MAX_DISCARDED;
@@ -153,6 +198,7 @@ final class HttpConnection extends Connection {
 
   private void take(HttpContent content) {
     switch (state) {
+      case WAITING -> early.addLast(content.retain());
       case RECEIVING -> receive(content);
       case REFUSING -> {
         discarded += content.content().readableBytes();
@@ -214,6 +260,7 @@ final class HttpConnection extends Connection {
         body.release();
         answer(bare(request), answered.response());
       }
+      case RequestAdmission.Waiting ignored -> throw new IllegalStateException("not decided yet");
       case RequestAdmission.Upgraded upgraded -> upgrade(request, upgraded.target());
       case RequestAdmission.Admitted admitted -> {
         Exchange current =
@@ -335,7 +382,7 @@ final class HttpConnection extends Connection {
 
   private void late() {
     switch (state) {
-      case RECEIVING, REFUSING ->
+      case WAITING, RECEIVING, REFUSING ->
           refuse(Problem.of(ErrorCode.TIMEOUT, "the request did not arrive in time").response());
       case IDLE, CLOSING -> client().close(Cause.IDLE, "");
       case ANSWERING ->
@@ -351,6 +398,14 @@ final class HttpConnection extends Connection {
     if (current != null) {
       transmission().writable();
       current.held().writable();
+    }
+  }
+
+  /** Each request brings its own token, so only one that waits or streams has to end. */
+  @Override
+  protected void jwtExpired() {
+    if (exchange != null) {
+      exchange.jwtExpired();
     }
   }
 

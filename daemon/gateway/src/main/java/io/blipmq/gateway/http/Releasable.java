@@ -9,7 +9,9 @@ public interface Releasable {
    */
   void ended(boolean answered);
 
-  /** Called when the server begins to shut down; the exchange should be answered now. */
+  /**
+   * Called at a shutdown, or when the sender's JWT expires; the exchange should be answered now.
+   */
   default void goingDown() {}
 
   /** Called when the socket is writable again. */

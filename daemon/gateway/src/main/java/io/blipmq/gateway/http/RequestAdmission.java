@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.Token;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
@@ -12,6 +13,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The decision about a request, made from its head alone, so that no body is read before the sender
@@ -20,6 +22,18 @@ import java.util.Optional;
 sealed interface RequestAdmission {
   /** The request gets this response without reaching an endpoint. */
   record Answered(Response response) implements RequestAdmission {}
+
+  /** The request's JWT waits for its signing key. If it is valid, the request is decided anew. */
+  record Waiting(CompletableFuture<Principal> login) implements RequestAdmission {
+    RequestAdmission outcome(HttpRequest head, HttpContext httpContext) {
+      try {
+        var ignored = ApiKey.now(login);
+      } catch (BlipException e) {
+        return new Answered(Problem.of(e).response());
+      }
+      return of(head, httpContext);
+    }
+  }
 
   /** The request upgrades the connection to another protocol. */
   record Upgraded(RequestTarget target) implements RequestAdmission {}
@@ -61,7 +75,14 @@ sealed interface RequestAdmission {
     }
     RequestTarget requestTarget = RequestTarget.parse(head.uri());
     if (upgrade) {
-      return new Upgraded(requestTarget);
+      // The upgrade itself decides whether a key counts, but it cannot wait.
+      GatewayServices services = httpContext.services();
+      return ApiKey.of(head, requestTarget.query())
+          .filter(services::isJwt)
+          .map(services.authenticator().jwts()::verify)
+          .filter(login -> !login.isDone())
+          .<RequestAdmission>map(Waiting::new)
+          .orElseGet(() -> new Upgraded(requestTarget));
     }
     List<String> path = httpContext.routes().joinTopic(head.method(), requestTarget.segments());
     Optional<Routes.Match> match =
@@ -107,10 +128,14 @@ sealed interface RequestAdmission {
         && !head.headers().contains(HttpHeaderNames.HOST)) {
       throw wrongHosts(0);
     }
-    Principal principal =
+    CompletableFuture<Principal> login =
         match.route().open()
-            ? Principal.NOBODY
-            : principal(match.route(), head, requestTarget.query(), httpContext.services());
+            ? CompletableFuture.completedFuture(Principal.NOBODY)
+            : login(match.route(), head, requestTarget.query(), httpContext.services());
+    if (!login.isDone()) {
+      return new Waiting(login);
+    }
+    Principal principal = ApiKey.now(login);
     long announced = HttpUtil.getContentLength(head, 0L);
     int most = match.route().body() ? httpContext.config().maxBodyBytes() : 0;
     if (announced > most) {
@@ -122,9 +147,10 @@ sealed interface RequestAdmission {
   }
 
   /** Identifies a logged-in browser by its cookie, and any other client by its API key. */
-  private static Principal principal(
+  private static CompletableFuture<Principal> login(
       Routes.Route route, HttpRequest head, Query query, GatewayServices services) {
-    boolean token = ApiKey.isToken(head, query);
+    Optional<String> key = ApiKey.of(head, query);
+    boolean token = key.filter(Token::isToken).isPresent();
     if (token && !(route.endpoint() instanceof Endpoint.ForTokens)) {
       services.stats().countNotPermitted();
       throw new BlipException.NotPermitted(
@@ -132,7 +158,7 @@ sealed interface RequestAdmission {
     }
     Optional<String> cookie = LoginCookie.used(head.headers());
     if (token || cookie.isEmpty()) {
-      return ApiKey.principal(head, query, services);
+      return ApiKey.login(key, services);
     }
     Principal principal =
         services
@@ -141,7 +167,7 @@ sealed interface RequestAdmission {
             .orElseThrow(
                 () -> new BlipException.Unauthenticated("the login has expired; log in again"));
     LoginCookie.check(head, cookie.get(), principal);
-    return principal;
+    return CompletableFuture.completedFuture(principal);
   }
 
   private static Response options(HttpRequest head, HttpContext httpContext, String allowed) {

@@ -2,6 +2,7 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
+import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
@@ -24,14 +25,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates a CONNECT, and holds the negotiated terms of the connection.
  *
- * @param clientId the client's own identifier, or one assigned by the server
- * @param assigned whether the server has assigned it
+ * @param clientId the identifier of the client's session; see {@link #sessionId}
+ * @param assigned the identifier that the server has assigned; null if the client has chosen one
  * @param shortened whether the session expiry is shorter than the client asked for
  * @param keepAliveSeconds 0 for none
  */
 record ConnectAdmission(
     String clientId,
-    boolean assigned,
+    @Nullable String assigned,
     long expirySeconds,
     boolean shortened,
     int keepAliveSeconds,
@@ -118,13 +119,26 @@ record ConnectAdmission(
               + bytes
               + " bytes");
     }
+    String clientId = assigned || token ? newClientId() : connect.clientId();
     return new ConnectAdmission(
-        assigned || token ? newClientId() : connect.clientId(),
-        assigned,
+        sessionId(clientId, access.principal()),
+        assigned ? clientId : null,
         expiry,
         expiry < asked,
         keepAlive,
         terms);
+  }
+
+  /**
+   * Gives each subject of a JWT identifiers of its own, so that nobody can keep it out by using its
+   * identifier first. Journals hold the result.
+   */
+  private static String sessionId(String clientId, Principal principal) {
+    return principal.isJwt()
+        ? clientId
+            + "@"
+            + PrivateReplies.owner(principal.name()).replace('+', '-').replace('/', '_')
+        : clientId;
   }
 
   private static void checkClientId(ClientPacket.Connect connect, boolean five) {
@@ -172,7 +186,7 @@ record ConnectAdmission(
         new PacketEncoder.Granted(
             shortened ? expirySeconds : -1,
             keepAliveImposed ? keepAliveSeconds : -1,
-            assigned ? clientId : null,
+            assigned,
             PublishFlow.RECEIVE_MAXIMUM,
             maxTopicAliases,
             maxPacketBytes));
@@ -184,6 +198,9 @@ record ConnectAdmission(
     if (why instanceof BlipException.QueueFull) {
       return MalformedPacketException.of(ReasonCode.SERVER_BUSY, text);
     }
+    if (why instanceof BlipException.ShuttingDown) {
+      return MalformedPacketException.of(ReasonCode.SERVER_UNAVAILABLE, text);
+    }
     return credentials.userName() == null && credentials.password() == null
         ? MalformedPacketException.of(
             ReasonCode.NOT_AUTHORIZED,
@@ -191,12 +208,16 @@ record ConnectAdmission(
         : MalformedPacketException.of(ReasonCode.BAD_USER_NAME_OR_PASSWORD, text);
   }
 
-  /** Names the setting in the log that would have admitted a refused login as anonymous. */
+  /** Explains a refused login in the log, where its reason code would mislead. */
   static void explainUnknownLogin(
       Login login, BlipException why, GatewayServices services, ClientConnection client) {
     Authenticator authenticator = services.authenticator();
     String user = login.userName();
-    if (!authenticator.required() && (user == null || !authenticator.users().has(user))) {
+    if (why instanceof BlipException.ShuttingDown) {
+      client.closing(Cause.TIMEOUT, String.valueOf(why.getMessage()));
+    } else if (!authenticator.required()
+        && !services.isJwt(login.key())
+        && (user == null || !authenticator.users().has(user))) {
       client.closing(
           Cause.BAD_LOGIN,
           why.getMessage()

@@ -44,7 +44,9 @@ final class DisconnectReason {
 
   /** Replaces a reason code that only DISCONNECT may carry [MQTT-3.2.2-8]. */
   private static int ofConnack(int reason) {
-    return reason == ReasonCode.SESSION_TAKEN_OVER ? ReasonCode.SERVER_UNAVAILABLE : reason;
+    return reason == ReasonCode.SESSION_TAKEN_OVER || reason == ReasonCode.MAXIMUM_CONNECT_TIME
+        ? ReasonCode.SERVER_UNAVAILABLE
+        : reason;
   }
 
   /** Whether the client's maximum packet size can hold a refusing CONNACK [MQTT-3.1.2-24]. */

@@ -9,7 +9,6 @@ import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.gateway.connection.auth.Credential;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Token;
-import io.blipmq.gateway.connection.token.TokenExpiry;
 import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
@@ -145,7 +144,6 @@ final class MqttConnection extends StreamConnection {
     } catch (BlipException.Unauthenticated e) {
       return Optional.of(e);
     }
-    TokenExpiry.watch(context().channel(), services());
     return Optional.empty();
   }
 
@@ -385,6 +383,11 @@ final class MqttConnection extends StreamConnection {
   @Override
   protected void closeForShutdown() {
     leave(ReasonCode.SERVER_SHUTTING_DOWN, "connect again later");
+  }
+
+  @Override
+  protected void closeForExpiry() {
+    leave(ReasonCode.MAXIMUM_CONNECT_TIME, "the token has expired; connect with a new one");
   }
 
   @Override

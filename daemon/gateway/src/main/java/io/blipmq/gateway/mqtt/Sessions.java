@@ -16,6 +16,7 @@ import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.IncidentCheck;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.BrokerSecret;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -92,7 +93,9 @@ final class Sessions {
       Session session = found.session();
       Slot slot = new Slot();
       slot.session = session;
-      boolean known = authenticator.named(session.owner, session.clientId).isPresent();
+      boolean known =
+          session.owner.startsWith(Principal.JWT_PREFIX)
+              || authenticator.named(session.owner, session.clientId).isPresent();
       slot.belongsTo = known ? session.owner : "";
       slots.put(session.clientId, slot);
       kept(1);

@@ -13,6 +13,7 @@ import io.blipmq.gateway.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -125,10 +126,21 @@ final class ConnectionCommands {
 
   private static Reply logIn(RedisConnection connection, Login login, Supplier<Reply> success) {
     PendingReply reply = connection.pending();
-    connection.logIn(
-        login,
-        refusal -> reply.complete(refusal.map(ConnectionCommands::wrongPass).orElseGet(success)));
+    Function<BlipException, Reply> error =
+        connection.services().isJwt(login.key())
+            ? ConnectionCommands::wrongJwt
+            : ConnectionCommands::wrongPass;
+    connection.logIn(login, refusal -> reply.complete(refusal.map(error).orElseGet(success)));
     return reply;
+  }
+
+  private static Reply wrongJwt(BlipException reason) {
+    if (reason instanceof BlipException.ShuttingDown) {
+      // Clients try again after LOADING.
+      return new RedisError(ErrorCode.TIMEOUT, "LOADING " + reason.getMessage());
+    }
+    String kind = reason instanceof BlipException.Unauthenticated ? "WRONGPASS " : "ERR ";
+    return new RedisError(reason.code(), kind + reason.getMessage());
   }
 
   private static Reply wrongPass(BlipException reason) {

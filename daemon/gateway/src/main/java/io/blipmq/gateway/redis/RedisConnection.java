@@ -234,6 +234,12 @@ final class RedisConnection extends StreamConnection implements Client {
     close(Cause.SHUTDOWN, "");
   }
 
+  @Override
+  protected void closeForExpiry() {
+    flushReplies();
+    super.closeForExpiry();
+  }
+
   /** Returns whether it is closing, and has no transaction to finish. */
   boolean isAbandoned() {
     return isClosing() && !pipeline.isWithinExec();

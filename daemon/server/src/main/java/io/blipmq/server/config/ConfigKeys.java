@@ -383,6 +383,12 @@ final class ConfigKeys {
           List.of(),
           "MQTT and Redis [users](#users) with passwords.",
           "auth.user");
+  static final ConfigKey<List<JwtEntry>> AUTH_JWT =
+      key(
+          "auth.jwt",
+          EntryFields.list(JwtEntry.EXPECTED, JwtEntry::of),
+          List.of(),
+          "Identity providers whose [tokens](#json-web-tokens) can log in.");
   static final ConfigKey<Path> AUTH_PASSWORD_FILE =
       key(
           "auth.password_file",

@@ -101,6 +101,7 @@ final class ConfigLoader {
         broker(),
         keys,
         users,
+        get(ConfigKeys.AUTH_JWT),
         new ServerConfig.Console(
             get(CONSOLE_ENABLED), get(CONSOLE_READ_ONLY), get(CONSOLE_PAYLOADS)),
         new ServerConfig.Connectors(
@@ -459,9 +460,11 @@ final class ConfigLoader {
               + " do; remove that entry");
     }
     String secret = get(ConfigKeys.AUTH_TOKEN_SECRET);
-    var keys =
-        new ApiKeys(
-            full, get(AUTH_KEYS), userSources().demandLogin() || hasCertificateLogins(), secret);
+    boolean otherLogins =
+        userSources().demandLogin()
+            || hasCertificateLogins()
+            || !get(ConfigKeys.AUTH_JWT).isEmpty();
+    var keys = new ApiKeys(full, get(AUTH_KEYS), otherLogins, secret);
     if (!secret.isEmpty() && keys.find(secret).isPresent()) {
       problem(ConfigKeys.AUTH_TOKEN_SECRET, "it is also an API key; use another random text");
     }

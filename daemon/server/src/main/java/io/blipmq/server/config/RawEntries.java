@@ -131,8 +131,12 @@ final class RawEntries {
     Map<String, RawValue> members = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
-      boolean list = parser.nextToken() == JsonToken.START_ARRAY;
-      RawValue value = list ? singles(path, parser) : value(path, parser);
+      RawValue value =
+          switch (parser.nextToken()) {
+            case START_ARRAY -> singles(path, parser);
+            case START_OBJECT -> table(path, parser);
+            default -> value(path, parser);
+          };
       members.merge(name, value, (one, other) -> new RawValue.Repeated());
     }
     return new RawValue.Table(line, members);

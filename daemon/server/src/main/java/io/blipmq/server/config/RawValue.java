@@ -67,7 +67,7 @@ sealed interface RawValue {
   }
 
   /**
-   * A table inside a list.
+   * A table inside a list, or inside such a table.
    *
    * @param line where it begins, from 1; 0 where there are no lines
    */

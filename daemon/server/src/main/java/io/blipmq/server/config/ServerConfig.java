@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param cluster this node's cluster settings; empty for a single node
  * @param keys the API keys
  * @param users the users who log in with a password
+ * @param jwts the rules for the tokens of identity providers
  * @param console the web console
  * @param connectors the bridges and webhooks
  * @param shutdownTimeout how long a shutdown waits for deliveries in flight to be settled
@@ -34,12 +35,23 @@ public record ServerConfig(
     BrokerConfig broker,
     ApiKeys keys,
     UserList users,
+    List<JwtEntry> jwts,
     Console console,
     Connectors connectors,
     Duration shutdownTimeout,
     Log log,
     List<SettingInForce> settings,
     List<String> warnings) {
+
+  /** Returns a short digest by which the nodes of a cluster notice that their logins differ. */
+  public String loginFingerprint() {
+    String ofKeys = keys.fingerprint();
+    return jwts.isEmpty()
+        ? ofKeys
+        : ApiKeys.Digest.of(ofKeys + jwts.stream().map(JwtEntry::rules).sorted().toList())
+            .toString()
+            .substring(0, ofKeys.length());
+  }
 
   /**
    * The status pages.

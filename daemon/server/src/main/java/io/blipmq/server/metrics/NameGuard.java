@@ -40,7 +40,10 @@ public final class NameGuard {
       }
       return false;
     }
-    Optional<Principal> owner = keys.authenticate(key.get());
+    Optional<Principal> owner =
+        keys.jwts().isFor(key.get())
+            ? Optional.of(ApiKey.now(keys.jwts().verify(key.get())))
+            : keys.authenticate(key.get());
     if (owner.isEmpty()) {
       stats.countAuthenticationFailure();
       throw new BlipException.Unauthenticated("invalid API key");

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
 import java.util.HashSet;
@@ -20,8 +21,8 @@ public final class FollowedKeys {
   private boolean current;
   private volatile boolean known;
 
-  public FollowedKeys(ApiKeys configured, Users users) {
-    keys = new Keys(configured, users);
+  public FollowedKeys(ApiKeys configured, Users users, JwtLogins jwts) {
+    keys = new Keys(configured, users, jwts);
   }
 
   public Authenticator authenticator() {

@@ -12,6 +12,7 @@ import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.StateBudget;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Secret;
@@ -53,6 +54,7 @@ public final class Keys implements Authenticator {
 
   private final ApiKeys configured;
   private final Users users;
+  private final JwtLogins jwts;
   private final SecureRandom random = new SecureRandom();
   private final Map<ApiKeys.Digest, Principal> added = new ConcurrentHashMap<>();
   private final Map<String, ApiKeys.Digest> digests = new ConcurrentHashMap<>();
@@ -62,6 +64,11 @@ public final class Keys implements Authenticator {
   private volatile boolean addedOnLeader;
 
   public Keys(ApiKeys configured, Users users) {
+    this(configured, users, JwtLogins.NONE);
+  }
+
+  public Keys(ApiKeys configured, Users users, JwtLogins jwts) {
+    this.jwts = jwts;
     this.configured = configured;
     this.users = users;
   }
@@ -144,6 +151,11 @@ public final class Keys implements Authenticator {
   @Override
   public Users users() {
     return users;
+  }
+
+  @Override
+  public JwtLogins jwts() {
+    return jwts;
   }
 
   @Override

@@ -15,6 +15,7 @@ final class Origins {
         config.broker(),
         config.keys(),
         config.users(),
+        config.jwts(),
         config.console(),
         config.connectors(),
         config.shutdownTimeout(),

@@ -40,9 +40,9 @@ public interface Authenticator {
     return Optional.of(anonymous()).filter(one -> one.name().equals(name));
   }
 
-  /** Like {@link #named(String)}, with the client ID on which a user's permissions may depend. */
+  /** Like {@link #named(String)}, for an MQTT client, whose permissions may depend on its ID. */
   default Optional<Principal> named(String name, String clientId) {
-    return users().named(name, clientId).or(() -> named(name));
+    return users().named(name, clientId).or(() -> named(name)).or(() -> jwts().absent(name));
   }
 
   /** Returns a digest of the API key with this name, to which its tokens are bound. */
@@ -66,6 +66,11 @@ public interface Authenticator {
   /** Returns the users who can log in with a password. */
   default Users users() {
     return Users.NONE;
+  }
+
+  /** Returns the identity providers whose tokens can log in. */
+  default JwtLogins jwts() {
+    return JwtLogins.NONE;
   }
 
   /** Whether a login that is neither a key nor a user is treated as anonymous. */

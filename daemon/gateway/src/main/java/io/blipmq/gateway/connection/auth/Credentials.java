@@ -25,7 +25,8 @@ import javax.crypto.spec.PBEKeySpec;
  * A change of the algorithms or their constants needs a new version of the credential.
  *
  * <p>A password has no fingerprint, because its hash also changes with a new salt. Its credential
- * lasts as long as its user.
+ * lasts as long as its user. That of a JWT does not end with the token: expiry is routine, and a
+ * device that has died cannot renew, so its will would be lost.
  */
 public final class Credentials {
   private static final int ITERATIONS = 210_000;
@@ -56,10 +57,10 @@ public final class Credentials {
       Principal principal, Optional<CertificatePath> certificate) {
     List<Secret> secrets = authenticator.secrets(principal.name());
     boolean rootKnown = certificate.filter(trust::hasRoot).isPresent();
+    long expiresMillis = principal.isJwt() ? 0 : principal.expiresMillis();
     return (secrets.isEmpty() ? completedFuture("") : fingerprint(secrets.getFirst()))
         .thenApply(print ->
-            new Credential(
-                principal.expiresMillis(), print, certificate, rootKnown, principal.name()));
+            new Credential(expiresMillis, print, certificate, rootKnown, principal.name()));
   }
 
   /** Returns whether no part of a credential has expired, been revoked or been replaced. */

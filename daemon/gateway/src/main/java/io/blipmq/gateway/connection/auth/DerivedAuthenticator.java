@@ -42,6 +42,11 @@ record DerivedAuthenticator(
   }
 
   @Override
+  public JwtLogins jwts() {
+    return keys.jwts();
+  }
+
+  @Override
   public Optional<TokenSecret> tokenSecret() {
     return keys.tokenSecret();
   }

@@ -6,7 +6,7 @@ package io.blipmq.gateway.connection.auth;
  * @param name the name in logs; never the key itself
  * @param changes whether it may change anything at all
  * @param payloads whether it sees the payloads of messages that others have published
- * @param expiresMillis when its {@link Token} expires, since 1970; 0 without a token
+ * @param expiresMillis when its browser token or JWT expires, since 1970; 0 without one
  */
 public record Principal(
     String name, Permissions permissions, boolean changes, boolean payloads, long expiresMillis) {
@@ -28,7 +28,20 @@ public record Principal(
    * Whether the client has presented a browser token, which only permits reading without a group.
    */
   public boolean holdsToken() {
+    return expires() && !isJwt();
+  }
+
+  /** Whether the login ends at {@link #expiresMillis}. */
+  public boolean expires() {
     return expiresMillis != 0;
+  }
+
+  /** The prefix of the name of a client that has logged in with an identity provider's token. */
+  public static final String JWT_PREFIX = "jwt:";
+
+  /** Whether the client has logged in with an identity provider's token. */
+  public boolean isJwt() {
+    return name.startsWith(JWT_PREFIX);
   }
 
   /** The prefix of the name of a user with a password. The names of API keys have no colon. */

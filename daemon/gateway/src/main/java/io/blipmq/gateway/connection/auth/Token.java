@@ -32,6 +32,11 @@ public record Token(String issuer, long expiresMillis, List<String> topics) {
   private static final String SEPARATOR = "\0";
   private static final String ALGORITHM = "HmacSHA256";
   private static final Pattern IN_TEXT = Pattern.compile("bmqt[12]\\.[\\w.-]+");
+
+  /** The Base64 of a brace, a quote and the first bits of a letter. */
+  private static final String JWT_PREFIX = "eyJ";
+
+  private static final Pattern JWT_IN_TEXT = Pattern.compile(JWT_PREFIX + "[\\w.-]{16,}");
   private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
   /** Returns whether a credential is meant as a token, valid or not. */
@@ -44,11 +49,20 @@ public record Token(String issuer, long expiresMillis, List<String> topics) {
     return credential.startsWith(SHARED_PREFIX);
   }
 
-  /** Removes tokens from a text that is about to be logged. */
+  /** Returns whether a credential has the form of a JWT rather than of a key or browser token. */
+  public static boolean isJwt(String credential) {
+    return credential.startsWith(JWT_PREFIX) && credential.indexOf('.') > 0;
+  }
+
+  /** Removes browser tokens and JWTs from a text that is about to be logged. */
   public static String redact(String text) {
-    return text.contains(PREFIX) || text.contains(SHARED_PREFIX)
-        ? IN_TEXT.matcher(text).replaceAll("[token]")
-        : text;
+    String rest =
+        text.contains(PREFIX) || text.contains(SHARED_PREFIX)
+            ? IN_TEXT.matcher(text).replaceAll("[token]")
+            : text;
+    return rest.contains(JWT_PREFIX)
+        ? JWT_IN_TEXT.matcher(rest).replaceAll(one -> isJwt(one.group()) ? "[token]" : "$0")
+        : rest;
   }
 
   /** Reads the claims without checking the signature; empty if the text is malformed. */

@@ -3,6 +3,7 @@
  *
  * <pre>
  *   key, or name and password ──▶ Authenticator, Users ──▶ Principal ──▶ Permissions
+ *   an identity provider's token ──▶ JwtLogins ──▶ Principal
  *   a change of keys, users or rules ──▶ LoginReview ──▶ the logins that end, or gain permissions
  * </pre>
  */

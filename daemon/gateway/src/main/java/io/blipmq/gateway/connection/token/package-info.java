@@ -2,7 +2,7 @@
  * Browser tokens: signed, expiring permissions to read some topics.
  *
  * <pre>
- *   request or login ──▶ Tokens ──▶ principal ──▶ TokenExpiry ──▶ closes the connection
+ *   request or login ──▶ Tokens ──▶ principal, which expires
  * </pre>
  *
  * <p>Authenticators do not know tokens, so a protocol or route refuses them unless it calls this

@@ -30,6 +30,7 @@ public final class ReasonCode {
   public static final int QUOTA_EXCEEDED = 0x97;
   public static final int ADMINISTRATIVE_ACTION = 0x98;
   public static final int USE_ANOTHER_SERVER = 0x9C;
+  public static final int MAXIMUM_CONNECT_TIME = 0xA0;
 
   /** The return codes of CONNACK in MQTT 3.1 and 3.1.1. */
   public static final int OLD_UNACCEPTABLE_VERSION = 1;

@@ -1,21 +1,22 @@
-package io.blipmq.gateway.connection.token;
+package io.blipmq.gateway.connection;
 
 import io.blipmq.core.Broker;
 import io.blipmq.core.runtime.Timeout;
-import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.ChannelExecutor;
-import io.blipmq.gateway.connection.ClientConnection;
-import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.time.Duration;
 
 /**
- * Closes a connection when its token expires. A proxy may send many clients' requests over one
- * connection, so only the latest principal counts. Used on the connection's event loop.
+ * Ends a connection when its browser token or JWT expires. A client may renew its token, and a
+ * proxy may send many clients' requests over one connection, so only the latest principal counts.
+ * Used on the connection's event loop.
  */
 public final class TokenExpiry extends Timeout {
   private static final AttributeKey<TokenExpiry> KEY = AttributeKey.valueOf(TokenExpiry.class, "");
+
+  /** A provider may choose any expiry, so a long time passes in steps. */
+  private static final long MAX_DELAY_MILLIS = Duration.ofDays(7).toMillis();
 
   private final Channel channel;
   private final Broker broker;
@@ -25,12 +26,15 @@ public final class TokenExpiry extends Timeout {
     this.broker = broker;
   }
 
-  /** Registers the connection and starts or moves its timer, if its principal holds a token. */
+  /** Registers the connection and starts or moves its timer, if its principal expires. */
   public static void watch(Channel channel, GatewayServices services) {
-    if (!ClientConnection.of(channel).principal().holdsToken()) {
+    Principal principal = ClientConnection.of(channel).principal();
+    if (!principal.expires()) {
       return;
     }
-    services.connections().shownToken(channel);
+    if (principal.holdsToken()) {
+      services.connections().shownToken(channel);
+    }
     if (channel.attr(KEY).get() == null) {
       var created = new TokenExpiry(channel, services.broker());
       channel.attr(KEY).set(created);
@@ -46,7 +50,7 @@ public final class TokenExpiry extends Timeout {
   private void schedule() {
     broker.cancel(this);
     if (channel.isOpen()) {
-      broker.schedule(this, Duration.ofMillis(Math.max(1, remainingMillis())));
+      broker.schedule(this, Duration.ofMillis(Math.clamp(remainingMillis(), 1, MAX_DELAY_MILLIS)));
     }
   }
 
@@ -56,14 +60,17 @@ public final class TokenExpiry extends Timeout {
   }
 
   private void check() {
-    ClientConnection connection = ClientConnection.of(channel);
-    if (!connection.principal().holdsToken()) {
+    ClientConnection client = ClientConnection.of(channel);
+    if (!client.principal().expires()) {
       return;
     }
+    Connection connection = channel.pipeline().get(Connection.class);
     if (remainingMillis() > 0) {
       schedule();
+    } else if (client.principal().isJwt() && connection != null) {
+      connection.jwtExpired();
     } else {
-      connection.endLogin(Cause.TOKEN_EXPIRED, "");
+      client.endLogin(Cause.TOKEN_EXPIRED, "");
     }
   }
 }

@@ -1,0 +1,148 @@
+package io.blipmq.server.jwt;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.nimbusds.jose.jwk.JWKMatcher;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.KeyType;
+import com.nimbusds.jose.jwk.KeyUse;
+import com.nimbusds.jose.util.JSONObjectUtils;
+import io.blipmq.api.TlsOptions;
+import io.blipmq.connectors.tls.PemTls;
+import io.blipmq.server.config.JwtIssuer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.text.ParseException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+
+/** Reads an issuer's signing keys from its file or its provider. Blocks; used by one thread. */
+final class KeySource {
+  private static final int TIMEOUT_MILLIS = 10_000;
+  private static final int MAX_BYTES = 1 << 20;
+  private static final String DISCOVERY = "/.well-known/openid-configuration";
+
+  private final JwtIssuer issuer;
+
+  /** The address of the keys, as long as it works. */
+  private Optional<URI> discovered = Optional.empty();
+
+  KeySource(JwtIssuer issuer) {
+    this.issuer = issuer;
+  }
+
+  /** Checks the issuer's files, and returns the keys that are known without the network. */
+  JWKSet readLocal() throws IOException {
+    if (issuer.tlsCa().isPresent()) {
+      var ignored = sockets();
+    }
+    return issuer.jwksFile().isPresent() ? read() : new JWKSet();
+  }
+
+  /** Returns at least one public signing key. */
+  JWKSet read() throws IOException {
+    if (issuer.jwksFile().isPresent()) {
+      Path file = issuer.jwksFile().get();
+      String text;
+      try (InputStream in = Files.newInputStream(file)) {
+        text = text(in);
+      } catch (IOException e) {
+        throw new IOException("cannot read " + file + ": " + e, e);
+      }
+      return parse(text, file);
+    }
+    Optional<URI> known = issuer.jwksUrl().or(() -> discovered);
+    discovered = Optional.empty();
+    URI url = known.isPresent() ? known.get() : discover();
+    JWKSet keys = parse(get(url), url);
+    discovered = Optional.of(url);
+    return keys;
+  }
+
+  private URI discover() throws IOException {
+    URI url = URI.create(issuer.name().replaceFirst("/$", "") + DISCOVERY);
+    Map<String, Object> document;
+    try {
+      document = JSONObjectUtils.parse(get(url));
+    } catch (ParseException e) {
+      throw new IOException(url + " is not a JSON object", e);
+    }
+    if (!issuer.name().equals(document.get("issuer"))) {
+      throw new IOException(
+          url + " names the issuer " + document.get("issuer") + "; configure exactly that one");
+    }
+    return JwtIssuer.secureUrl(String.valueOf(document.get("jwks_uri")))
+        .filter(keys -> keys.getScheme().equals("https") || url.getScheme().equals("http"))
+        .orElseThrow(() -> new IOException(url + " has no https:// URL as its jwks_uri"));
+  }
+
+  private static JWKSet parse(String text, Object origin) throws IOException {
+    JWKSet keys;
+    try {
+      keys =
+          JWKSet.parse(text)
+              .toPublicJWKSet()
+              .filter(
+                  new JWKMatcher.Builder()
+                      .keyTypes(KeyType.RSA, KeyType.EC)
+                      .keyUses(KeyUse.SIGNATURE, null)
+                      .build());
+    } catch (ParseException | RuntimeException e) {
+      // The parser's message could quote a private key that is in the file by mistake.
+      throw new IOException(origin + " is not a JSON Web Key Set like {\"keys\": [...]}", e);
+    }
+    if (keys.isEmpty()) {
+      throw new IOException(origin + " has no RSA or EC key for signatures");
+    }
+    return keys;
+  }
+
+  private String get(URI url) throws IOException {
+    var connection = (HttpURLConnection) url.toURL().openConnection();
+    try {
+      if (connection instanceof HttpsURLConnection encrypted) {
+        encrypted.setSSLSocketFactory(sockets());
+      }
+      connection.setInstanceFollowRedirects(false);
+      connection.setUseCaches(false);
+      connection.setConnectTimeout(TIMEOUT_MILLIS);
+      connection.setReadTimeout(TIMEOUT_MILLIS);
+      connection.setRequestProperty("Accept", "application/json, application/jwk-set+json");
+      if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
+        throw new IOException("status " + connection.getResponseCode());
+      }
+      return text(connection.getInputStream());
+    } catch (IOException e) {
+      String why = e.getClass() == IOException.class ? e.getMessage() : e.toString();
+      throw new IOException("cannot fetch " + url + ": " + why, e);
+    } finally {
+      connection.disconnect();
+    }
+  }
+
+  private SSLSocketFactory sockets() throws IOException {
+    return PemTls.sockets(new TlsOptions(issuer.tlsCa(), Optional.empty(), Optional.empty()));
+  }
+
+  private static String text(InputStream in) throws IOException {
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+    var all = new ByteArrayOutputStream();
+    byte[] part = new byte[8_192];
+    for (int count = in.read(part); count >= 0; count = in.read(part)) {
+      all.write(part, 0, count);
+      if (all.size() > MAX_BYTES || System.nanoTime() - deadline > 0) {
+        throw new IOException(
+            "it exceeds " + MAX_BYTES + " bytes, or takes more than " + TIMEOUT_MILLIS + " ms");
+      }
+    }
+    return all.toString(UTF_8);
+  }
+}

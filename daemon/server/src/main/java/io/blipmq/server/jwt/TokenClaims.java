@@ -1,0 +1,84 @@
+package io.blipmq.server.jwt;
+
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.server.config.ClaimTemplate;
+import io.blipmq.server.config.JwtEntry;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The claims of a verified token, and the permissions that they give.
+ *
+ * <p>A path has dots between the names of nested claims, and a name may have dots too: {@code
+ * kubernetes.io.namespace} is {@code namespace} in {@code kubernetes.io}. A path that fits a token
+ * in several ways finds nothing, so that no claim can pose as another.
+ */
+record TokenClaims(Map<String, Object> json) {
+  /** The claims that list their values with spaces between them [RFC 8693 4.2]. */
+  private static final Set<String> WORD_LISTS = Set.of("scope", "scp");
+
+  /** Returns whether a claim has the value, or is a list that has it. */
+  boolean has(JwtEntry.Claim wanted) {
+    return find(wanted.path()).stream()
+        .flatMap(found -> found instanceof List<?> list ? list.stream() : Stream.of(found))
+        .flatMap(one -> Optional.ofNullable(one).flatMap(TokenClaims::text).stream())
+        .flatMap(one ->
+            WORD_LISTS.contains(wanted.path()) ? Arrays.stream(one.split(" ")) : Stream.of(one))
+        .anyMatch(wanted.value()::equals);
+  }
+
+  /** Returns all that the tables grant to a token with these claims. */
+  Permissions permissions(List<JwtEntry> tables) {
+    return Permissions.of(
+            filled(tables, JwtEntry::publish, one -> one.topics(this::value)),
+            filled(tables, JwtEntry::subscribe, one -> one.topics(this::value)),
+            tables.stream().anyMatch(JwtEntry::manage))
+        .withWatch(tables.stream().anyMatch(JwtEntry::watch))
+        .withGroups(filled(tables, JwtEntry::groups, one -> one.groups(this::value)));
+  }
+
+  private static <T> List<T> filled(
+      List<JwtEntry> tables,
+      Function<JwtEntry, List<ClaimTemplate>> field,
+      Function<ClaimTemplate, Optional<T>> fill) {
+    return tables.stream()
+        .flatMap(table -> field.apply(table).stream())
+        .distinct()
+        .flatMap(template -> fill.apply(template).stream())
+        .toList();
+  }
+
+  private Optional<String> value(String path) {
+    return find(path).flatMap(TokenClaims::text);
+  }
+
+  private static Optional<String> text(Object value) {
+    return value instanceof String || value instanceof Long || value instanceof Boolean
+        ? Optional.of(value.toString())
+        : Optional.empty();
+  }
+
+  private Optional<Object> find(String path) {
+    List<Object> found = new ArrayList<>();
+    collect(json, path, found);
+    return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
+  }
+
+  private static void collect(Map<?, ?> object, String path, List<Object> found) {
+    Object whole = object.get(path);
+    if (whole != null) {
+      found.add(whole);
+    }
+    for (int dot = path.indexOf('.'); dot >= 0; dot = path.indexOf('.', dot + 1)) {
+      if (object.get(path.substring(0, dot)) instanceof Map<?, ?> inner) {
+        collect(inner, path.substring(dot + 1), found);
+      }
+    }
+  }
+}
