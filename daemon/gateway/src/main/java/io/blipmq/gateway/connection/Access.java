@@ -188,6 +188,9 @@ public record Access(Principal principal, GatewayStats stats) {
     if (principal.holdsToken()) {
       return refused(what, "a token only reads the topics that it was issued for");
     }
+    if (principal.isJwt()) {
+      return refused(what, "no [[auth.jwt]] table grants that to a token with these claims");
+    }
     return refused(
         what,
         principal.isUser() || principal.isCertified()

@@ -41,6 +41,7 @@ public final class StatusPages implements AutoCloseable {
   private volatile @Nullable ConsoleAddress console;
   private volatile @Nullable NameGuard nameGuard;
   private volatile Supplier<Optional<String>> userFiles = Optional::empty;
+  private volatile Supplier<Optional<String>> jwtKeys = Optional::empty;
   private volatile boolean stopping;
   private volatile List<Heartbeat> nodeLoops = List.of();
   private volatile Supplier<List<CertificateExpiry>> nodeCertificates = List::of;
@@ -134,6 +135,11 @@ public final class StatusPages implements AutoCloseable {
   /** Reports this reason why the password or ACL file is not in force. */
   public void userFiles(Supplier<Optional<String>> reason) {
     userFiles = reason;
+  }
+
+  /** Reports this reason why an identity provider's signing keys may be stale. */
+  public void jwtKeys(Supplier<Optional<String>> reason) {
+    jwtKeys = reason;
   }
 
   /**
@@ -314,6 +320,7 @@ public final class StatusPages implements AutoCloseable {
         .forEach(reason -> problems.merge("tls", reason, (a, b) -> a + ". " + b));
     failedThreads.reason().ifPresent(reason -> problems.put("threads", reason));
     userFiles.get().ifPresent(reason -> problems.put("users", reason));
+    jwtKeys.get().ifPresent(reason -> problems.put("jwt", reason));
     return health(
         state(), journalHealth(), damages(journal()), problems, view(), watchdog.stalls());
   }

@@ -43,6 +43,7 @@ final class ConfigKeysTest {
           Map.entry("auth.keys", "[\"name=n;key=other\"]"),
           Map.entry(
               "auth.users", "[\"name=n;password_hash=" + Passwords.ANNA.split(":", 2)[1] + "\"]"),
+          Map.entry("auth.jwt", "[\"issuer=https://login.example;audience=a\"]"),
           Map.entry("auth.password_file", "\"src/test/resources/only-a-comment.txt\""),
           Map.entry("auth.certificate.publish", "[\"fleet/a\"]"),
           Map.entry("auth.certificate.subscribe", "[\"fleet/a\"]"),
