@@ -65,8 +65,8 @@ final class SigningKeysIT {
   }
 
   private String withUnknownKey() {
-    String claims = "{'iss':'%s','aud':'blipmq','sub':'a','exp':9999999999}";
-    String token = provider.sign("{'alg':'RS256'}", claims.formatted(provider.issuer()));
+    String claims = "{'iss':'" + provider.issuer() + "','aud':'blipmq','exp':9999999999}";
+    String token = provider.sign("{'alg':'RS256'}", claims);
     return TokenProvider.encode("{'alg':'RS256','kid':'made-up'}")
         + token.substring(token.indexOf('.'));
   }
