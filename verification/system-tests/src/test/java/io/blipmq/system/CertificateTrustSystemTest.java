@@ -68,7 +68,7 @@ final class CertificateTrustSystemTest {
                     .run("x509 -in press.pem -noout -subject -nameopt RFC2253")
                     .strip()
                     .replace("subject=", "")));
-    cluster = new RunningCluster(folder, 2);
+    cluster = new RunningCluster(folder, 2).withSteadyLeader();
     for (String node : cluster.names()) {
       files
           .serve(cluster.node(node), 0)
@@ -77,7 +77,6 @@ final class CertificateTrustSystemTest {
               LISTENERS.stream().map(name -> listener(node, name)).collect(Collectors.joining(",")))
           .with("BLIPMQ_ALLOWED_API_KEYS", KEY)
           .with("BLIPMQ_AUTH_ACL_FILE", files.file("acl"))
-          .with("BLIPMQ_CLUSTER_ELECTION_TIMEOUT_MS", "3000")
           .with("BLIPMQ_CLUSTER_SECRET", "the-secret-that-both-nodes-prove-to-each-other");
     }
     nodes = List.of(cluster.start().leader(), cluster.follower());

@@ -46,7 +46,7 @@ final class ClusterSecretSystemTest {
   @Test
   @Timeout(300)
   void aNodeWithoutTheSecretNeitherJoinsNorRelays() throws Exception {
-    try (RunningCluster cluster = new RunningCluster(folder, 2)) {
+    try (RunningCluster cluster = new RunningCluster(folder, 2).withSteadyLeader()) {
       cluster.names().forEach(name -> cluster.node(name).with(OWN, SECRET));
       String follower = cluster.start().follower();
       assertThat(cluster.send(follower, "POST", ORDERS, "private").statusCode()).isEqualTo(200);
@@ -60,7 +60,7 @@ final class ClusterSecretSystemTest {
   @Timeout(1200)
   void threeNodesRollToTheSecretUnderLoad() throws Exception {
     Path earlier = EarlierRelease.last().jar();
-    try (RunningCluster cluster = new RunningCluster(folder, 3)) {
+    try (RunningCluster cluster = new RunningCluster(folder, 3).withSteadyLeader()) {
       cluster.names().forEach(name -> cluster.node(name).useJar(earlier));
       Load load = new Load(cluster.start());
       try (load) {

@@ -295,8 +295,7 @@ final class ConsoleActionsSystemTest {
   void aLowerTtlExpiresMessagesWithoutDeletingThem() throws Exception {
     publish("offers", 3, "half price");
     ConsoleWindow window = console("topics/offers?tab=figures").press("Change");
-    window.fill("Time to live", "1ms").press("Save").see("3 messages");
-    assertThat(window.shows("This expires 3 messages")).isTrue();
+    window.fill("Time to live", "1ms").press("Save").see("This expires 3 messages");
     window.fill("Type offers", "offers").press("Save and expire").see("were saved");
     assertThat(depth("offers")).isEqualTo(3);
 

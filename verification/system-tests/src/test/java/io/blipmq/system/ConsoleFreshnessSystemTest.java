@@ -229,7 +229,7 @@ final class ConsoleFreshnessSystemTest {
 
   @Test
   void aPageFollowsAChangeOfLeader(@TempDir Path own) throws Exception {
-    try (RunningCluster cluster = new RunningCluster(own, 3).start();
+    try (RunningCluster cluster = new RunningCluster(own, 3).withSteadyLeader().start();
         BlipMQ client = cluster.client()) {
       ConsoleWindow window = ConsoleWindow.open(browser, cluster.node(cluster.leader()).port());
       window.go("cluster").see("All nodes are healthy").checkAccess();

@@ -37,12 +37,9 @@ final class FollowerKeysSystemTest {
 
   @Test
   void aFollowerShowsTheClusterOnlyToAKey(@TempDir Path folder) throws Exception {
-    try (var cluster = new RunningCluster(folder, 2)) {
+    try (var cluster = new RunningCluster(folder, 2).withSteadyLeader()) {
       for (String name : cluster.names()) {
-        cluster
-            .node(name)
-            .with("BLIPMQ_ALLOWED_API_KEYS", FIRST_KEY)
-            .with("BLIPMQ_CLUSTER_ELECTION_TIMEOUT_MS", "3000");
+        cluster.node(name).with("BLIPMQ_ALLOWED_API_KEYS", FIRST_KEY);
       }
       Daemon leader = cluster.node(cluster.start().leader());
       String added = send(leader, FIRST_KEY, "keys", "{\"name\":\"ops\",\"watch\":true}").body();

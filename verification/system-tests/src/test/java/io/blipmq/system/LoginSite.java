@@ -58,7 +58,7 @@ final class LoginSite implements AutoCloseable {
     Files.writeString(folder.resolve("passwd"), "");
     Files.writeString(folder.resolve("acl"), "");
     if (clustered) {
-      RunningCluster cluster = new RunningCluster(folder, 3);
+      RunningCluster cluster = new RunningCluster(folder, 3).withSteadyLeader();
       cluster
           .names()
           .forEach(name ->

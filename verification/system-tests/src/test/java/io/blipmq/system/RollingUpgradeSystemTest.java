@@ -26,7 +26,7 @@ final class RollingUpgradeSystemTest {
   void keepsJobsLeasesAndListsWhicheverReleaseLeads(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
     Path earlier = EarlierRelease.last().jar();
-    try (RunningCluster cluster = new RunningCluster(folder, 3)) {
+    try (RunningCluster cluster = new RunningCluster(folder, 3).withSteadyLeader()) {
       cluster.names().forEach(name -> cluster.node(name).useJar(earlier));
       Workload workload = new Workload(cluster.start());
       workload.runOn("n1");

@@ -54,6 +54,12 @@ final class RunningCluster implements AutoCloseable {
     }
   }
 
+  /** Keeps a pause of a busy machine from causing an election, which closes all connections. */
+  RunningCluster withSteadyLeader() {
+    nodes.values().forEach(node -> node.with("BLIPMQ_CLUSTER_ELECTION_TIMEOUT_MS", "3000"));
+    return this;
+  }
+
   /** Starts all of them and waits until each has joined and is ready. */
   RunningCluster start() {
     nodes.values().forEach(Daemon::launch);

@@ -17,11 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SilentFollowerSystemTest {
   @Test
   void itsWorkersGetNoMoreJobs(@TempDir Path folder) throws Exception {
-    try (RunningCluster cluster = new RunningCluster(folder, 3)) {
-      // An election would close all connections.
-      cluster
-          .names()
-          .forEach(name -> cluster.node(name).with("BLIPMQ_CLUSTER_ELECTION_TIMEOUT_MS", "3000"));
+    try (RunningCluster cluster = new RunningCluster(folder, 3).withSteadyLeader()) {
       String leader = cluster.start().leader();
       List<Daemon> followers =
           cluster.names().stream().filter(name -> !name.equals(leader)).map(cluster::node).toList();
