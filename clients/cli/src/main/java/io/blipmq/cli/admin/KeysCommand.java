@@ -93,6 +93,12 @@ public final class KeysCommand implements Callable<Integer> {
               paramLabel = "PATTERN",
               description = "Topics that the key may read. Repeatable.")
           @Nullable List<String> subscribe,
+      @Option(
+              names = "--group",
+              paramLabel = "NAME",
+              description =
+                  "A group that the key may use, such as 'billing-*'. Repeatable. Default: all.")
+          @Nullable List<String> groups,
       @Option(names = "--watch", description = "Allow viewing all statistics, but not payloads.")
           boolean watch,
       @Option(names = "--manage", description = "Allow managing the broker.") boolean manage)
@@ -104,6 +110,9 @@ public final class KeysCommand implements Callable<Integer> {
     }
     if (subscribe != null) {
       subscribe.forEach(key.putArray("subscribe")::add);
+    }
+    if (groups != null) {
+      groups.forEach(key.putArray("groups")::add);
     }
     JsonNode added = blipmq.api().post(HttpApi.path(KEYS), key);
     blipmq.found(added, true, added.path("key").asString());

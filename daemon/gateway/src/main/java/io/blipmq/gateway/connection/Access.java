@@ -1,9 +1,12 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.topic.PrivateReplies;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import java.util.List;
 import java.util.Map;
@@ -66,8 +69,15 @@ public record Access(Principal principal, GatewayStats stats) {
     return principal.permissions().readsOwnReplies(pattern);
   }
 
-  /** Returns a client's message as it is published: a request is marked, for a private reply. */
+  /**
+   * Returns a client's message as it is published: a request is marked, for a private reply.
+   *
+   * @throws BlipException.NotPermitted if a JWT's holder asks for a reply to somebody else
+   */
   public Message sent(Message message) {
+    if (principal.isJwt()) {
+      checkReplyTopic(message);
+    }
     return principal.permissions().namesInbox()
         ? PrivateReplies.request(message, principal.name())
         : message;
@@ -75,9 +85,31 @@ public record Access(Principal principal, GatewayStats stats) {
 
   /** Like {@link #sent(Message)}, for a batch. */
   public List<Message> sent(List<Message> messages) {
-    return principal.permissions().namesInbox()
+    return principal.permissions().namesInbox() || principal.isJwt()
         ? messages.stream().map(this::sent).toList()
         : messages;
+  }
+
+  /**
+   * Throws if a message asks for a reply to somebody else. A service replies with its own
+   * permissions, which may cover every tenant.
+   */
+  public void checkReplyTopic(Message request) {
+    String topic = request.headers().getOrNull(Requester.RESPONSE_TOPIC);
+    Permissions own = principal.permissions();
+    if (topic == null
+        || own.mayRead(topic)
+        || own.mayPublish(topic)
+        || (topic.startsWith(KeptResults.PREFIX)
+            && own.mayPublish(topic.substring(KeptResults.PREFIX.length())))) {
+      return;
+    }
+    if (!readsOwnReplies(topic)) {
+      throw refused("ask for a reply in " + shown(topic), "name a topic that it may read");
+    }
+    if (PrivateReplies.isOfAnother(request, principal.name())) {
+      throw refused("pass on another login's request without permission to publish to " + topic);
+    }
   }
 
   /**

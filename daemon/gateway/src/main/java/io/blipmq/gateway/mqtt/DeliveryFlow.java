@@ -110,7 +110,8 @@ final class DeliveryFlow {
     if (!granted.shared()) {
       follow(granted.filter(), peer.filters()::restore);
     } else if (!groups.containsKey(granted.filter())
-        && peer.access().subscribes(granted.pattern())) {
+        && peer.access().subscribes(granted.pattern())
+        && peer.access().usesGroup(granted.group())) {
       add(granted);
     }
   }

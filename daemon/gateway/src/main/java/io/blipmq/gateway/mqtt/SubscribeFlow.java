@@ -92,6 +92,7 @@ final class SubscribeFlow {
     if (granted.shared()) {
       peer.access().refuseToken("join a group");
       peer.access().subscribe(granted.pattern());
+      peer.access().group(granted.group());
     } else {
       peer.access().subscribeFiltered(granted.pattern());
     }

@@ -216,6 +216,23 @@ final class EntryFields {
     return patterns;
   }
 
+  /**
+   * Reads the field {@code groups}, which permits every group if it is missing.
+   *
+   * @param parse throws {@link BlipException.InvalidRequest} for an invalid pattern
+   */
+  <T> List<T> groups(Function<String, T> parse) {
+    List<T> patterns = new ArrayList<>();
+    for (String text : get("groups").isPresent() ? texts("groups") : List.of("*")) {
+      try {
+        patterns.add(parse.apply(text));
+      } catch (BlipException.InvalidRequest e) {
+        problem("groups: " + Printable.of(String.valueOf(e.getMessage())));
+      }
+    }
+    return patterns;
+  }
+
   TlsOptions tls() {
     return new TlsOptions(file("tls_ca"), file("tls_certificate"), file("tls_key"));
   }

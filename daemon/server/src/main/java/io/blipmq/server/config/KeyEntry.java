@@ -1,6 +1,7 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.gateway.connection.auth.GroupPattern;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import java.util.regex.Pattern;
@@ -35,6 +36,7 @@ record KeyEntry(String key, Principal principal) {
     Permissions permissions =
         Permissions.of(
                 fields.patterns("publish"), fields.patterns("subscribe"), fields.truth("manage"))
+            .withGroups(fields.groups(GroupPattern::of))
             .withWatch(fields.truth("watch"));
     return new KeyEntry(key, new Principal(name, permissions));
   }

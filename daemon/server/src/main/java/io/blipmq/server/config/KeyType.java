@@ -207,6 +207,10 @@ record KeyType<T>(
     return list("a list of patterns like \"sensors/%u/#\"", AccessRule::valid);
   }
 
+  static KeyType<List<String>> groups() {
+    return list("a list of groups like \"billing\" or \"%u-*\"", GroupRule::valid);
+  }
+
   static KeyType<List<String>> suites() {
     return list("a list of OpenSSL's or Java's names", text -> matching(text, "[ -~]+"));
   }

@@ -26,9 +26,9 @@ final class Placeholders {
   private static final Pattern NO_SECRET =
       Pattern.compile("PASTE-.*|<[^<>]+>|\"\"|''|\\[]|(?i:null|none|undefined)");
 
-  /** The fields with topics, which may begin with a dollar sign. */
+  /** The fields with topics or groups, which may begin with a dollar sign. */
   private static final Set<String> TOPICS =
-      Set.of("publish", "subscribe", "in", "out", "topic", "filter");
+      Set.of("publish", "subscribe", "groups", "in", "out", "topic", "filter");
 
   /** The fields of a table that hold a secret. */
   private static final Set<String> SECRETS = Set.of("key", "api_key", "secret");

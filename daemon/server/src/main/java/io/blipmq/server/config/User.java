@@ -23,13 +23,19 @@ public record User(String name, PasswordHash hash, Rules rules) {
     private final AtomicBoolean warned = new AtomicBoolean();
     private final List<AccessRule> rules;
     private final boolean accessList;
+    private final List<GroupRule> groups;
 
     /**
      * Subscriptions follow mosquitto's rules if {@code accessList}, and otherwise those of API
      * keys.
      */
     Rules(List<AccessRule> rules, boolean accessList) {
+      this(rules, accessList, List.of(GroupRule.ANY));
+    }
+
+    private Rules(List<AccessRule> rules, boolean accessList, List<GroupRule> groups) {
       this.rules = List.copyOf(rules);
+      this.groups = List.copyOf(groups);
       this.accessList = accessList;
     }
 
@@ -39,6 +45,11 @@ public record User(String name, PasswordHash hash, Rules rules) {
       publish.forEach(each -> rules.add(new AccessRule(AccessRule.Kind.WRITE, each, true)));
       subscribe.forEach(each -> rules.add(new AccessRule(AccessRule.Kind.READ, each, true)));
       return new Rules(rules, false);
+    }
+
+    /** Returns a copy that permits only these groups. */
+    Rules withGroups(List<GroupRule> permitted) {
+      return new Rules(rules, accessList, permitted);
     }
 
     /** The permissions of one client; an empty name matches nothing. */
@@ -53,9 +64,11 @@ public record User(String name, PasswordHash hash, Rules rules) {
       }
       Permissions granted =
           Permissions.of(
-              patterns(AccessRule.Kind.WRITE, user, clientId),
-              patterns(AccessRule.Kind.READ, user, clientId),
-              false);
+                  patterns(AccessRule.Kind.WRITE, user, clientId),
+                  patterns(AccessRule.Kind.READ, user, clientId),
+                  false)
+              .withGroups(
+                  groups.stream().flatMap(one -> one.resolve(user, clientId).stream()).toList());
       return accessList
           ? granted.asAccessList(patterns(AccessRule.Kind.DENY, user, clientId))
           : granted;
@@ -72,6 +85,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
     public boolean equals(Object other) {
       return other instanceof Rules that
           && rules.equals(that.rules)
+          && groups.equals(that.groups)
           && accessList == that.accessList;
     }
 
@@ -82,7 +96,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
 
     @Override
     public String toString() {
-      return rules.toString();
+      return rules + (groups.contains(GroupRule.ANY) ? "" : " " + groups);
     }
   }
 
@@ -97,7 +111,9 @@ public record User(String name, PasswordHash hash, Rules rules) {
       throw new BlipException.InvalidRequest(
           "expected password_hash instead of password; make a hash with: blipmq passwd USER");
     }
-    Rules rules = Rules.of(fields.patterns("publish"), fields.patterns("subscribe"));
+    Rules rules =
+        Rules.of(fields.patterns("publish"), fields.patterns("subscribe"))
+            .withGroups(fields.groups(GroupRule::new));
     // Also accept the whole line that blipmq passwd prints.
     String hash = fields.requiredText("password_hash");
     String own = hash.startsWith(name + ":") ? hash.substring(name.length() + 1) : hash;

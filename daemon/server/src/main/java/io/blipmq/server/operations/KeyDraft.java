@@ -2,6 +2,7 @@ package io.blipmq.server.operations;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.gateway.connection.auth.GroupPattern;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
@@ -14,6 +15,9 @@ import tools.jackson.core.JsonToken;
 final class KeyDraft {
   private static final int MAX_PATTERNS = 100;
 
+  /** The version of a stored key that has {@code groups}. Other keys are stored without one. */
+  private static final String VERSION = "2";
+
   String name = "";
 
   /** The key's digest in hexadecimal; empty in a request. */
@@ -21,6 +25,7 @@ final class KeyDraft {
 
   private List<String> publish = List.of();
   private List<String> subscribe = List.of();
+  private List<String> groups = List.of("*");
   private boolean manage;
   private boolean watch;
 
@@ -47,13 +52,17 @@ final class KeyDraft {
             draft.digest = Json.string(member, json);
             return true;
           }
-          return draft.member(member, json);
+          return member.equals("version")
+              ? Json.string(member, json).equals(VERSION)
+              : draft.member(member, json);
         });
     return draft;
   }
 
   Permissions permissions() {
-    return Permissions.of(publish, subscribe, manage).withWatch(watch);
+    return Permissions.of(publish, subscribe, manage)
+        .withWatch(watch)
+        .withGroups(groups.stream().map(GroupPattern::of).toList());
   }
 
   private boolean member(String member, JsonParser json) {
@@ -61,6 +70,7 @@ final class KeyDraft {
       case "name" -> name = Json.string(member, json);
       case "publish" -> publish = patterns(member, json);
       case "subscribe" -> subscribe = patterns(member, json);
+      case "groups" -> groups = patterns(member, json);
       case "manage" -> manage = truth(member, json);
       case "watch" -> watch = truth(member, json);
       default -> {
@@ -82,7 +92,10 @@ final class KeyDraft {
     List<String> patterns = new ArrayList<>();
     if (json.currentToken() != JsonToken.START_ARRAY) {
       throw new BlipException.InvalidRequest(
-          member + " must be a list of patterns, such as [\"sensors/#\"]");
+          member
+              + " must be a list of patterns, such as [\""
+              + (member.equals("groups") ? "billing-*" : "sensors/#")
+              + "\"]");
     }
     while (json.nextToken() != JsonToken.END_ARRAY) {
       if (patterns.size() == MAX_PATTERNS) {
@@ -96,11 +109,23 @@ final class KeyDraft {
 
   /** Writes a key's permissions as members of an object. */
   static JsonWriter write(JsonWriter json, Permissions permissions) {
-    return writeStored(json, permissions).name("watch").value(permissions.mayWatch());
+    return writeShared(json, permissions).name("watch").value(permissions.mayWatch());
   }
 
   /** Writes the permissions that the stored form of a key has in its JSON. */
   static JsonWriter writeStored(JsonWriter json, Permissions permissions) {
+    if (permissions.limitsGroups()) {
+      json.name("version").value(VERSION);
+    }
+    return writeShared(json, permissions);
+  }
+
+  private static JsonWriter writeShared(JsonWriter json, Permissions permissions) {
+    if (permissions.limitsGroups()) {
+      json.name("groups").beginArray();
+      permissions.groups().forEach(pattern -> json.value(pattern.text()));
+      json.endArray();
+    }
     json.name("publish").beginArray();
     permissions.publish().forEach(json::value);
     json.endArray().name("subscribe").beginArray();

@@ -144,7 +144,7 @@ public final class BrokerAccess {
    */
   public Optional<String> groupFilter(String pattern, String name) {
     if (!caller.mayWatch()) {
-      caller.checkSubscribe(pattern);
+      caller.checkGroup(pattern, name);
     }
     return registry
         .subscriptions()
@@ -155,15 +155,15 @@ public final class BrokerAccess {
 
   /** Returns a group of exactly this topic. */
   public Optional<GroupAccess> findGroup(String topic, String name) {
-    caller.checkSubscribe(topic);
+    caller.checkGroup(topic, name);
     return registry.subscriptions().named(topic, name).flatMap(this::access);
   }
 
-  /** Returns the groups that subscribe to this topic by name, not through a pattern. */
+  /** Returns the caller's groups that subscribe to this topic by name, not through a pattern. */
   public List<GroupAccess> groups(String topic) {
     caller.checkSubscribe(topic);
     return registry.subscriptions().of(topic).stream()
-        .filter(Subscription::named)
+        .filter(group -> group.named() && caller.mayUseGroup(group.name()))
         .flatMap(group -> access(group).stream())
         .toList();
   }
@@ -205,8 +205,8 @@ public final class BrokerAccess {
       Optional<String> filter,
       GroupSettings changes,
       RecordedListener recorded) {
-    caller.checkSubscribe(pattern);
     String name = options.group().orElseThrow();
+    caller.checkGroup(pattern, name);
     Optional<Subscription> existing = registry.subscriptions().named(pattern, name);
     GroupSettings before = existing.map(Subscription::ownSettings).orElse(null);
     boolean hasSettings = !changes.toMap().isEmpty();
@@ -288,7 +288,7 @@ public final class BrokerAccess {
       Receipts receipts, String pattern, List<Receipt> deliveries, Disposition disposition) {
     caller.checkSubscribe(pattern);
     receipts.open(registry);
-    return new ReceiptBatch(registry, receipts, pattern, disposition).run(deliveries);
+    return new ReceiptBatch(registry, caller, receipts, pattern, disposition).run(deliveries);
   }
 
   // ---- removing
@@ -296,7 +296,8 @@ public final class BrokerAccess {
   /**
    * Returns whether the caller may destroy a topic's messages. That takes the permission to manage,
    * unless the caller may publish and read there and the topic belongs to its protocol: all groups
-   * that read it are the protocol's own, and a declared topic has at least one.
+   * that read it are the protocol's own and the caller may use them, and a declared topic has at
+   * least one.
    *
    * @param ownGroup whether the topic's group of that name belongs to the caller's protocol
    */
@@ -314,7 +315,10 @@ public final class BrokerAccess {
       return found == null || !isDeclared(found);
     }
     return groups.stream()
-        .allMatch(group -> group.pattern().equals(topic) && ownGroup.test(group.name()));
+        .allMatch(group ->
+            group.pattern().equals(topic)
+                && ownGroup.test(group.name())
+                && caller.mayUseGroup(group.name()));
   }
 
   /**
@@ -357,6 +361,7 @@ public final class BrokerAccess {
   /** Like {@link #deleteTopic}, for one group. */
   public boolean deleteGroup(
       String topic, String name, Predicate<String> ownGroup, RecordedListener recorded) {
+    caller.checkGroup(name);
     checkDestroy(topic, ownGroup);
     if (!registry.deleteGroup(topic, name)) {
       return false;

@@ -1,6 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.admin.Caller;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.delivery.Leases;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReceiptBatch implements RecordedListener {
   private final Registry registry;
+  private final Caller caller;
   private final Receipts receipts;
   private final String pattern;
   private final Disposition disposition;
@@ -44,8 +46,14 @@ final class ReceiptBatch implements RecordedListener {
   /** The group and partition that a receipt refers to. */
   private record Place(Subscription group, Leases leases, Partition partition) {}
 
-  ReceiptBatch(Registry registry, Receipts receipts, String pattern, Disposition disposition) {
+  ReceiptBatch(
+      Registry registry,
+      Caller caller,
+      Receipts receipts,
+      String pattern,
+      Disposition disposition) {
     this.registry = registry;
+    this.caller = caller;
     this.receipts = receipts;
     this.pattern = pattern;
     this.disposition = disposition;
@@ -118,13 +126,15 @@ final class ReceiptBatch implements RecordedListener {
   }
 
   /**
-   * Resolves a receipt. Returns null unless this broker issued it for this pattern, and its group
-   * and topic still exist.
+   * Resolves a receipt. Returns null unless this broker issued it for this pattern, its group and
+   * topic still exist, and the caller may use the group.
    */
   private @Nullable Place place(Receipt receipt) {
-
     Subscription group = registry.subscriptions().byId(receipt.group()).orElse(null);
-    if (group == null || !group.pattern().equals(pattern) || !receipts.isGenuine(receipt, group)) {
+    if (group == null
+        || !group.pattern().equals(pattern)
+        || !caller.mayUseGroup(group.name())
+        || !receipts.isGenuine(receipt, group)) {
       return null;
     }
     BrokerTopic topic = registry.topics().byId(receipt.topic()).orElse(null);

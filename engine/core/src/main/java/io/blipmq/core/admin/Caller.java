@@ -44,7 +44,13 @@ public interface Caller {
   /** Throws unless the caller may use groups of this name, on the topics that it may read. */
   default void checkGroup(String name) {}
 
-  /** Returns whether {@link #checkGroup} would pass. */
+  /** Throws unless the caller may read a topic or pattern, and use its group of this name. */
+  default void checkGroup(String pattern, String name) {
+    checkSubscribe(pattern);
+    checkGroup(name);
+  }
+
+  /** Returns whether {@link #checkGroup(String)} would pass. */
   default boolean mayUseGroup(String name) {
     return true;
   }

@@ -78,6 +78,9 @@ record JobChange(
       BiFunction<JobControl, @Nullable Message, T> change,
       T unchanged) {
     caller.checkSubscribe(topic);
+    if (!group.isEmpty()) {
+      caller.checkGroup(group);
+    }
     Set<Place> places = new LinkedHashSet<>();
     var lookup =
         new JobLookup(
@@ -124,6 +127,11 @@ record JobChange(
 
   /** A session has no pattern, and belongs to one client. */
   private void checkMaySettle(Subscription reader) {
+    if (!caller.mayUseGroup(reader.name())) {
+      // The message leaves out the name, which belongs to another login.
+      throw new BlipException.NotPermitted(
+          "topic " + topic + " also has a group that this login may not use; name your group");
+    }
     if (!reader.pattern().isEmpty()) {
       caller.checkSubscribe(reader.pattern());
     } else if (!caller.mayManage()) {

@@ -69,12 +69,26 @@ record JobLookup(
     if (!caller.mayRead(topic) && !(caller.mayWatch() && id.hasPosition())) {
       caller.checkPublish(topic);
     }
+    if (!group.isEmpty() && !seesAllGroups()) {
+      caller.checkGroup(group);
+    }
     LogThread.checkMayWait();
     BrokerTopic jobs = registry.topics().find(topic);
     if (jobs == null) {
       return withResult(unknown("there is no topic " + topic), null);
     }
     return id.hasPosition() ? atPosition(jobs, group) : searched(jobs, group);
+  }
+
+  /** A publisher follows its job through whichever groups run it. */
+  private boolean seesAllGroups() {
+    return caller.mayPublish(topic) || caller.mayWatch();
+  }
+
+  private List<Subscription> groups(String name) {
+    return search().groups(topic, name).stream()
+        .filter(one -> caller.mayUseGroup(one.name()) || seesAllGroups())
+        .toList();
   }
 
   private JobStatus atPosition(BrokerTopic jobs, String group) {
@@ -157,7 +171,7 @@ record JobLookup(
   private JobStatus missing(BrokerTopic jobs, String group, String detail) {
     boolean clockChanged = registry.services().clock().hasJumped() || isAheadOfClock();
     Stream<JobStatus> copies =
-        search().groups(topic, group).stream()
+        groups(group).stream()
             .filter(one -> letters(one) != null || clockChanged)
             .flatMap(one -> resent(one, jobs, id.text()).stream());
     return withResult(slowest(copies).orElse(unknown(detail)), null);
@@ -170,7 +184,7 @@ record JobLookup(
   private JobStatus stored(
       Partition partition, long offset, @Nullable Message message, String group) {
     located.accept(partition, offset);
-    List<Subscription> groups = search().groups(topic, group);
+    List<Subscription> groups = groups(group);
     JobStatus status =
         slowest(
                 groups.stream()
@@ -437,14 +451,12 @@ record JobLookup(
                 withoutGroup(List.of(group), copy.partition(), copy.offset(), copy.message())));
   }
 
-  /**
-   * A worker's error can quote the job, so only callers who may read the job or its result see it.
-   */
+  /** A worker's error can quote the job, so only readers of the group or the result see it. */
   private boolean seesError(Subscription group) {
     return caller.seesPayloads()
-        && Stream.of(
-                topic, DeadLetters.topic(topic, DeadLetters.owner(group)), KeptResults.topic(topic))
-            .anyMatch(caller::mayRead);
+        && ((caller.mayRead(topic) && caller.mayUseGroup(group.name()))
+            || caller.mayRead(DeadLetters.topic(topic, DeadLetters.owner(group)))
+            || caller.mayRead(KeptResults.topic(topic)));
   }
 
   private JobStatus dead(Subscription group, Found letter) {

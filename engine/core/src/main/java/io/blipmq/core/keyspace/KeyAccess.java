@@ -53,6 +53,9 @@ public final class KeyAccess {
     if (!keys.hasType(key) && keys.broker.hasTopic(key)) {
       caller.checkManage();
     }
+    if (keys.lists().views.has(key)) {
+      caller.checkGroup(ListQueues.GROUP);
+    }
     keys.broker.access(caller).checkDestroy(key, keys.ownGroups(key));
   }
 

@@ -11,8 +11,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * A key as a list or a view, for a caller that may read it. Reading a list includes removing its
- * values. Operations throw {@link WrongType} if the key is a stream. Any thread.
+ * A key as a list or a view, for a caller that may read it. Removing values also takes the
+ * permission to use the list's group. Operations throw {@link WrongType} if the key is a stream.
+ * Any thread.
  */
 public final class ListAccess {
   /**
@@ -31,6 +32,10 @@ public final class ListAccess {
     this.lists = lists;
     this.caller = caller;
     this.key = key;
+  }
+
+  void checkRemove() {
+    caller.checkGroup(ListQueues.GROUP);
   }
 
   public boolean isStream() {
@@ -68,6 +73,7 @@ public final class ListAccess {
 
   /** Runs work under the lock of the key's list, or under another lock if the key has no list. */
   private <T> T locked(Object other, Function<ListQueue, Object> lockOf, Function<Values, T> work) {
+    checkRemove();
     while (true) {
       ListQueue queue = lists.views.has(key) ? null : lists.queueToPop(key, false);
       synchronized (queue == null ? other : lockOf.apply(queue)) {
@@ -101,6 +107,7 @@ public final class ListAccess {
    */
   public Removal removal(
       ByteBuffer wanted, boolean fromLeft, long max, Supplier<RecordedListener> recorded) {
+    checkRemove();
     if (lists.views.has(key)) {
       Predicate<Element> matches = one -> one.message().buffer().equals(wanted);
       return new Removal(

@@ -91,6 +91,7 @@ public final class ListTake<R> {
       Taker<R> taker,
       @Nullable ListMove move,
       boolean atOnce) {
+    keys.forEach(ListAccess::checkRemove);
     this.lists = keys.getFirst().lists;
     this.keys = keys;
     this.taker = taker;

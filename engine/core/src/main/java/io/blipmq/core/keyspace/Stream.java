@@ -7,6 +7,7 @@ import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicLog;
+import io.blipmq.core.admin.Caller;
 import io.blipmq.core.keyspace.DeletedEntries.Range;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
@@ -168,8 +169,14 @@ public final class Stream {
 
   // ---- groups
 
+  /** Returns a group that the caller may use; null if there is none. */
+  public @Nullable Group group(Caller caller, String name) {
+    caller.checkGroup(name);
+    return group(name);
+  }
+
   /** The group of that name in the engine; null if there is none. */
-  public @Nullable Group group(String name) {
+  @Nullable Group group(String name) {
     Group known = groups.get(name);
     GroupAccess found = engine.findGroup(topic().name(), name).orElse(null);
     return known != null && known.engine().equals(found) ? known : refresh(name);
@@ -190,8 +197,13 @@ public final class Stream {
         : groups.computeIfAbsent(name, ignored -> new Group(streams, reader, found));
   }
 
+  /** Returns those of the {@link #groups()} that the caller may use. */
+  public List<Group> groups(Caller caller) {
+    return groups().stream().filter(group -> caller.mayUseGroup(group.name())).toList();
+  }
+
   /** Returns the groups of exactly this topic, from every protocol. */
-  public List<Group> groups() {
+  List<Group> groups() {
     return engine.groups(topic().name()).stream()
         .flatMap(one -> java.util.stream.Stream.ofNullable(group(one.name())))
         .toList();

@@ -181,7 +181,8 @@ public final class Streams {
    * @throws Postponed until the leases that were kept through a restart have been read
    */
   public @Nullable Group findGroup(Caller caller, String key, String name) {
-    Stream stream = find(caller, key);
+    caller.checkGroup(key, name);
+    Stream stream = find(key);
     Group group = stream == null ? null : stream.group(name);
     return group == null ? null : group.whenRestored();
   }
@@ -296,8 +297,8 @@ public final class Streams {
    *
    * @throws Postponed if the command must run again later
    */
-  public Stream openForGroup(Caller caller, String key) {
-    caller.checkSubscribe(key);
+  public Stream openForGroup(Caller caller, String key, String group) {
+    caller.checkGroup(key, group);
     keys.expirations.expireIfDue(key);
     if (holds(key) || caller.mayPublish(key) || caller.mayManage()) {
       return of(create(key));

@@ -65,6 +65,13 @@ public final class PrivateReplies {
     return message.toBuilder().header(Requester.CORRELATION_DATA, wrapped).build();
   }
 
+  /** Returns whether a request is already marked for another login. */
+  public static boolean isOfAnother(Message request, String login) {
+    Headers headers = request.headers();
+    return unwrapped(headers) != null
+        && !headers.get(Requester.CORRELATION_DATA).orElseThrow().startsWith(MARK + owner(login));
+  }
+
   /**
    * Returns whether a message for a topic is a reply that must be {@linkplain #reply unwrapped}.
    */

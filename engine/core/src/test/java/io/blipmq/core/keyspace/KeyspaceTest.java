@@ -143,7 +143,7 @@ final class KeyspaceTest {
         () -> keys.streams().findGroup(stranger, "s", "g"),
         () -> keys.streams().watch(stranger, "new", () -> {}),
         () -> keys.streams().toAppend(stranger, "new", true),
-        () -> keys.streams().openForGroup(stranger, "new"),
+        () -> keys.streams().openForGroup(stranger, "new", "g"),
         () -> keys.streams().eraser(stranger, "s"));
     assertThat(keys.keys(stranger)).isEmpty();
     assertThat(keys.keys(worker)).extracting(KeyAccess::topic).containsExactly("s");

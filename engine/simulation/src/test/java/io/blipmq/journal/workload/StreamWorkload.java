@@ -119,7 +119,9 @@ public final class StreamWorkload extends KeyWorkload {
           .admin()
           .alter(key(), TopicOptions.defaults().withRetention(Retention.ofMessages(10_000)));
       world.awaitRecorded(done ->
-          streams().openForGroup(LocalCaller.BROKER, key()).createGroup(GROUP, StreamId.MIN, done));
+          streams()
+              .openForGroup(LocalCaller.BROKER, key(), GROUP)
+              .createGroup(GROUP, StreamId.MIN, done));
       exists = true;
     }
     Message value = newValue();

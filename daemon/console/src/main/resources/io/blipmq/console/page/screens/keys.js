@@ -17,6 +17,7 @@ export default function keys(app) {
       { title: 'Name', cell: row => html`<b>${row.name}</b> ${row.configured ? html`<span class="tag" title="Change it in the configuration">configured</span>` : ''}` },
       { title: 'Publishes to', cell: row => (tags(row.publish)) },
       { title: 'Reads', cell: row => (tags(row.subscribe)) },
+      { title: 'Groups', cell: row => (row.groups ? tags(row.groups) : 'all') },
       { title: 'Broker', cell: row => (row.manage ? 'manages' : row.watch ? 'watches' : '–') },
       { title: '', right: true, cell: row => html`<button class="small" @click=${() => check(row)}>Check access</button>
         ${row.configured || row.gone || !app.may.change ? '' : html`<button class="small danger" @click=${() => revoke(row)}>Revoke</button>`}` },

@@ -38,7 +38,7 @@ record GroupCommands(StreamCommands streams) {
     if (creates || stream == null) {
       return create(client, stream, args);
     }
-    Group group = stream.group(GroupNames.name(args.bytes(3)));
+    Group group = stream.group(client.caller(), GroupNames.name(args.bytes(3)));
     if (subcommand.equals("destroy")) {
       return group == null ? Reply.integer(0) : destroy(client, stream, group);
     }
@@ -114,7 +114,7 @@ record GroupCommands(StreamCommands streams) {
     // Refuses a name that is too long, before anything is created.
     var ignored = SubscribeOptions.group(name);
     Stream stream =
-        streams.engine().openForGroup(client.caller(), client.key(args.bytes(2)).topic());
+        streams.engine().openForGroup(client.caller(), client.key(args.bytes(2)).topic(), name);
     PendingReply reply = client.pending();
     return streams.answer(
         client,

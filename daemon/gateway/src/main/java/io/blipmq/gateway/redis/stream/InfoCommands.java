@@ -32,7 +32,7 @@ record InfoCommands(StreamCommands streams) {
       throw new RedisError("ERR no such key");
     }
     if (subcommand.equals("consumers")) {
-      return consumers(stream, args);
+      return consumers(client, stream, args);
     }
     if (args.size() > 3) {
       throw args.is(3, "full")
@@ -40,11 +40,13 @@ record InfoCommands(StreamCommands streams) {
               "ERR BlipMQ's XINFO STREAM has no FULL; use XRANGE, XINFO GROUPS and XPENDING")
           : GroupCommands.wrongOptions(args);
     }
+    List<Group> groups = stream.groups(client.caller());
     return streams.answer(
-        client, () -> subcommand.equals("stream") ? stream(stream) : groups(stream));
+        client,
+        () -> subcommand.equals("stream") ? stream(stream, groups.size()) : groups(stream, groups));
   }
 
-  private Reply stream(Stream stream) {
+  private Reply stream(Stream stream, int groups) {
     EntryReader reader = stream.reader();
     long end = reader.end();
     long length = stream.length();
@@ -53,7 +55,6 @@ record InfoCommands(StreamCommands streams) {
     StreamId lastId = reader.lastIdBefore(end);
     StreamId firstId = first.isEmpty() ? StreamId.MIN : first.getFirst().id();
     StreamId maxDeleted = reader.maxDeletedId();
-    int groups = stream.groups().size();
     return out -> {
       out.map(10).bulk("length").integer(length);
       out.bulk("radix-tree-keys").integer(0).bulk("radix-tree-nodes").integer(0);
@@ -67,9 +68,9 @@ record InfoCommands(StreamCommands streams) {
     };
   }
 
-  private static Reply groups(Stream stream) {
+  private static Reply groups(Stream stream, List<Group> groups) {
     return PendingCommands.array(
-        stream.groups().stream()
+        groups.stream()
             .sorted(Comparator.comparing(InfoCommands::name, Arrays::compareUnsigned))
             .map(group -> group(stream, group))
             .toList());
@@ -93,8 +94,8 @@ record InfoCommands(StreamCommands streams) {
     };
   }
 
-  private static Reply consumers(Stream stream, Arguments args) {
-    Group group = stream.group(GroupNames.name(args.bytes(3)));
+  private static Reply consumers(Client client, Stream stream, Arguments args) {
+    Group group = stream.group(client.caller(), GroupNames.name(args.bytes(3)));
     if (group == null) {
       throw GroupCommands.noGroup(args);
     }

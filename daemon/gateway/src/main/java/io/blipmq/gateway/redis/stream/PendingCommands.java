@@ -55,7 +55,8 @@ record PendingCommands(StreamCommands streams) {
 
   Reply acknowledge(Client client, Arguments args) {
     Stream stream = streams.find(client, args.bytes(1));
-    Group group = stream == null ? null : stream.group(GroupNames.name(args.bytes(2)));
+    Group group =
+        stream == null ? null : stream.group(client.caller(), GroupNames.name(args.bytes(2)));
     if (group == null) {
       return Reply.integer(0);
     }
