@@ -168,6 +168,9 @@ record ConnectAdmission(
       }
       if (!Wills.isDropped(will)) {
         access.publish(will.message().topic());
+        if (access.principal().isJwt()) {
+          access.checkReplyTopic(MessageMapping.message(will.message(), null, 0));
+        }
       }
     }
   }

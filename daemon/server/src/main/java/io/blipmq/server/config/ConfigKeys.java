@@ -415,6 +415,12 @@ final class ConfigKeys {
               + " publish.");
   static final ConfigKey<List<String>> AUTH_CERTIFICATE_SUBSCRIBE =
       key(AUTH_CERTIFICATE + ".subscribe", KeyType.patterns(), List.of(), "What they may read.");
+  static final ConfigKey<List<String>> AUTH_CERTIFICATE_GROUPS =
+      key(
+          AUTH_CERTIFICATE + ".groups",
+          KeyType.groups(),
+          List.of("*"),
+          "The groups that they may use.");
   static final ConfigKey<String> AUTH_TOKEN_SECRET =
       key(
           "auth.token_secret",

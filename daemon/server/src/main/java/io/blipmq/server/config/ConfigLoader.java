@@ -479,7 +479,11 @@ final class ConfigLoader {
         hasCertificateLogins(),
         certificateRulesKey()
             .map(any ->
-                User.Rules.of(get(AUTH_CERTIFICATE_PUBLISH), get(AUTH_CERTIFICATE_SUBSCRIBE))));
+                User.Rules.of(get(AUTH_CERTIFICATE_PUBLISH), get(AUTH_CERTIFICATE_SUBSCRIBE))
+                    .withGroups(
+                        get(ConfigKeys.AUTH_CERTIFICATE_GROUPS).stream()
+                            .map(GroupRule::new)
+                            .toList())));
   }
 
   private boolean hasCertificateLogins() {
@@ -488,7 +492,10 @@ final class ConfigLoader {
 
   /** Returns a key of [auth.certificate] that is set. */
   private Optional<ConfigKey<List<String>>> certificateRulesKey() {
-    return Stream.of(AUTH_CERTIFICATE_PUBLISH, AUTH_CERTIFICATE_SUBSCRIBE)
+    return Stream.of(
+            AUTH_CERTIFICATE_PUBLISH,
+            AUTH_CERTIFICATE_SUBSCRIBE,
+            ConfigKeys.AUTH_CERTIFICATE_GROUPS)
         .filter(key -> setting(key).isPresent())
         .findFirst();
   }

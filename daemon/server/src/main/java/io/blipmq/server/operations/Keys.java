@@ -12,6 +12,7 @@ import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.StateBudget;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.GroupPattern;
 import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -114,8 +115,13 @@ public final class Keys implements Authenticator {
 
   private static long bytes(Principal key) {
     return KEY_BYTES
-        + Stream.concat(
-                key.permissions().publish().stream(), key.permissions().subscribe().stream())
+        + Stream.of(
+                key.permissions().publish().stream(),
+                key.permissions().subscribe().stream(),
+                key.permissions().groups().stream()
+                    .filter(one -> key.permissions().limitsGroups())
+                    .map(GroupPattern::text))
+            .flatMap(texts -> texts)
             .mapToLong(MemoryBudget::textBytes)
             .sum();
   }

@@ -354,6 +354,7 @@ public final class Administration
   @Override
   public void deleteGroup(String topicOrPattern, String group) {
     beginChange();
+    caller.checkGroup(group);
     if (!registry.deleteGroup(topicOrPattern, group)) {
       throw registry.subscriptions().noGroup(topicOrPattern, group);
     }
@@ -363,7 +364,7 @@ public final class Administration
   @Override
   public GroupSettings groupSettings(String topicOrPattern, String group) {
     if (!caller.mayWatch()) {
-      caller.checkSubscribe(topicOrPattern);
+      caller.checkGroup(topicOrPattern, group);
     }
     return group(topicOrPattern, group).settingsInForce();
   }
@@ -371,7 +372,7 @@ public final class Administration
   @Override
   public JobPage jobs(String topicOrPattern, String group, JobQuery query) {
     if (!caller.mayWatch()) {
-      caller.checkSubscribe(topicOrPattern);
+      caller.checkGroup(topicOrPattern, group);
     }
     LogThread.checkMayWait();
     var listing = new JobListing(registry, caller, group(topicOrPattern, group));
@@ -407,7 +408,7 @@ public final class Administration
   /** Needs only the permission to subscribe, because a consumer can change the same settings. */
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
-    beginChangeOfReader(topicOrPattern);
+    beginChangeOfReader(topicOrPattern, group);
     boolean changed =
         registry.locked(() -> {
           Subscription found = group(topicOrPattern, group);
@@ -438,6 +439,7 @@ public final class Administration
 
   private boolean setPaused(String pattern, String group, boolean paused) {
     beginChange();
+    caller.checkGroup(group);
     boolean changed =
         registry.locked(() -> {
           Subscription found = group(pattern, group);
@@ -470,7 +472,7 @@ public final class Administration
 
   private void move(
       String pattern, String group, Consumer<Subscription> seek, Map<String, ?> detail) {
-    beginChangeOfReader(pattern);
+    beginChangeOfReader(pattern, group);
     Subscription found = group(pattern, group);
     seek.accept(found);
     RecordedFuture recorded = new RecordedFuture();
@@ -480,7 +482,7 @@ public final class Administration
 
   @Override
   public SeekPlan previewSeek(String topicOrPattern, String group, StartPosition to) {
-    caller.checkSubscribe(topicOrPattern);
+    caller.checkGroup(topicOrPattern, group);
     LogThread.checkMayWait();
     return Previews.seek(group(topicOrPattern, group), to);
   }
@@ -808,8 +810,8 @@ public final class Administration
     }
   }
 
-  private void beginChangeOfReader(String pattern) {
-    caller.checkSubscribe(pattern);
+  private void beginChangeOfReader(String pattern, String group) {
+    caller.checkGroup(pattern, group);
     if (deferred == null) {
       LogThread.checkMayWait();
     }
