@@ -116,7 +116,7 @@ if ! command -v java21 >/dev/null; then
 fi
 
 if command -v npm >/dev/null; then
-  for folder in verification/third-party-clients verification/installers clients/node; do
+  for folder in verification/{third-party-clients,identity-provider,installers} clients/node; do
     npm ci --prefix "$root/$folder" --no-audit --no-fund ||
       echo "clients.sh: the npm packages of $folder could not be installed; their tests are skipped" >&2
   done

@@ -18,7 +18,7 @@ source "$repository/verification/scripts/manual.sh"
 
 archive=$(readlink -f "${1:-$repository/distribution/target/release}"/blipmq-*-linux-*.tar.gz)
 guides=("${@:2}")
-((${#guides[@]} > 0)) || guides=(install production fleet certificates devices proxies cluster edges)
+((${#guides[@]} > 0)) || guides=(install production fleet certificates devices proxies tenants cluster edges)
 PATH=/usr/local/bin:$PATH:/usr/sbin
 export no_proxy='*'
 # Short-lived brokers never repay the optimizing compiler.
