@@ -18,6 +18,7 @@ import io.blipmq.gateway.connection.auth.Token;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.jwt.TokenProvider;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -31,6 +32,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -129,10 +131,14 @@ final class JwtLoginIT {
 
   /** Logs in with a token that expires soon. A slow machine gets longer ones. */
   private RawClient briefly(Attempt attempt) throws Exception {
-    for (int seconds = 2; seconds < 60; seconds *= 2) {
-      Optional<RawClient> client = attempt.with(token("anna", Duration.ofSeconds(seconds)));
-      if (client.isPresent()) {
-        return client.get();
+    for (int seconds = 3; seconds < 30; seconds *= 2) {
+      try {
+        Optional<RawClient> client = attempt.with(token("anna", Duration.ofSeconds(seconds)));
+        if (client.isPresent()) {
+          return client.get();
+        }
+      } catch (SocketException e) {
+        // The token has expired in the middle of the attempt.
       }
     }
     throw new AssertionError("no token was accepted");
@@ -228,6 +234,7 @@ final class JwtLoginIT {
   }
 
   @Test
+  @Tag("slow")
   void anOutageShowsInTheHealthAndGivesUnknownKeysAnErrorToRetry() throws Exception {
     String known = token("anna", HOUR);
     provider.down(true);
@@ -246,6 +253,7 @@ final class JwtLoginIT {
   }
 
   @Test
+  @Tag("slow")
   void expiryEndsStreamsAndSockets() throws Exception {
     List<RawClient> ending = new ArrayList<>();
     ending.add(
@@ -275,6 +283,7 @@ final class JwtLoginIT {
   }
 
   @Test
+  @Tag("slow")
   void expiryAnswersAWaitingRequestAndLeavesItsConnectionOpen() throws Exception {
     String path = "/api/v1/topics/acme%2Fnews/messages?from=latest&access_token=";
     RawClient client =
@@ -286,6 +295,7 @@ final class JwtLoginIT {
   }
 
   @Test
+  @Tag("slow")
   void theSameSubjectRenewsItsLoginInPlace() throws Exception {
     String renewed = token("anna", HOUR);
     RawClient redis =
@@ -361,6 +371,7 @@ final class JwtLoginIT {
   }
 
   @Test
+  @Tag("slow")
   void trustsAProvidersCertificateOnlyWithItsAuthority() throws Exception {
     var openssl = new OpenSsl(folder);
     assumeTrue(openssl.isInstalled());

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -148,7 +149,7 @@ final class SigningKeys implements AutoCloseable {
   }
 
   private synchronized void ended(boolean fetched, List<Waiter> served) {
-    waiting.removeAll(served);
+    waiting.removeAll(Set.copyOf(served));
     long now = System.nanoTime();
     earliestNanos = now + timing.pause.toNanos();
     dueNanos = now + (fetched ? timing.refresh : timing.retry).toNanos();

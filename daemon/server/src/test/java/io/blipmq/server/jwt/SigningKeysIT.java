@@ -93,7 +93,8 @@ final class SigningKeysIT {
     JwtVerifier verifier = start(new SigningKeys.Timing(SOON, HOUR, Duration.ZERO, HOUR));
     provider.rotate();
     int before = provider.fetches();
-    await().until(() -> provider.fetches() >= before + 2);
+    // The first may have read the old keys, and the third begins after the second has ended.
+    await().until(() -> provider.fetches() >= before + 3);
     assertThat(verifier.verify(token("a"))).isCompleted();
   }
 
