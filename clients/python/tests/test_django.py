@@ -274,6 +274,10 @@ class DjangoTest(BrokerTest):
         self.assertEqual(backend.get_result(result.id), result)
         with self.assertRaises(TaskResultDoesNotExist):
             backend.get_result(32 * "a")
+        (file := config.with_name("token")).write_text("shop-key\n")
+        for login in ({"TOKEN_FILE": file}, {"TOKEN": file.read_text}):
+            backend = Backend("default", {"QUEUES": [self.name], "OPTIONS": {"ADDRESS": broker.address, **login}})
+            self.assertEqual(backend.get_result(result.id).id, result.id)
 
     def test_timeout_bounds_a_call_to_a_broker_that_refuses_or_stays_silent(self):
         """The clock moves only by the time that the client asks to wait."""

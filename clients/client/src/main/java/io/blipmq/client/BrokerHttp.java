@@ -110,12 +110,23 @@ public final class BrokerHttp {
         answer = sendWith(method, path, authorized(headers, Optional.of(token)), json);
         refused = token;
       }
-      if (answer != null
-          && (last || answer.getResponseCode() != HttpURLConnection.HTTP_UNAUTHORIZED)) {
+      if (answer != null && !isRefusal(answer)) {
         return answer;
+      }
+      if (answer != null && last) {
+        // The JDK drops the text of a 401 if the request had a body.
+        HttpURLConnection reason =
+            json.isEmpty()
+                ? answer
+                : sendWith("GET", path, authorized(headers, Optional.of(token)), Optional.empty());
+        return isRefusal(reason) ? reason : answer;
       }
       LockSupport.parkNanos(TOKEN_PAUSE_NANOS);
     }
+  }
+
+  private static boolean isRefusal(HttpURLConnection answer) throws IOException {
+    return answer.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED;
   }
 
   private static Map<String, String> authorized(Map<String, String> headers, Optional<String> key) {

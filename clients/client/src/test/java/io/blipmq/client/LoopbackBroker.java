@@ -33,10 +33,15 @@ final class LoopbackBroker implements AutoCloseable {
 
   private LoopbackBroker(
       Optional<MessageLog> log, InetSocketAddress address, UnaryOperator<GatewayConfig> configure) {
+    this(log, address, configure, Authenticator.OPEN);
+  }
+
+  private LoopbackBroker(
+      Optional<MessageLog> log, InetSocketAddress address, UnaryOperator<GatewayConfig> configure, Authenticator logins) {
     broker = Broker.open(BrokerConfig.defaults(256 << 20), log, Environment.system());
     try {
       GatewayConfig config = GatewayConfig.on(address).withEventLoops(1);
-      gateway = Gateway.start(configure.apply(config), broker, Authenticator.OPEN);
+      gateway = Gateway.start(configure.apply(config), broker, logins);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -44,6 +49,12 @@ final class LoopbackBroker implements AutoCloseable {
 
   static LoopbackBroker inMemory() {
     return new LoopbackBroker(Optional.empty());
+  }
+
+  /** One in memory that checks logins. */
+  static LoopbackBroker with(Authenticator logins) {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    return new LoopbackBroker(Optional.empty(), address, config -> config, logins);
   }
 
   /** One in memory, on that address. */

@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.HttpURLConnection;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
@@ -93,17 +94,22 @@ final class TopFeed implements AutoCloseable {
   private void run() {
     while (!closed) {
       Question asked = question;
+      boolean worked = false;
       try {
         HttpURLConnection connection = api.http("GET", asked.topics(), Optional.empty());
         live = connection;
         try (BufferedReader lines = lines(connection)) {
           while (!closed && asked.equals(question)) {
             events.add(new TopEvent.Arrived(complete(next(lines))));
+            worked = true;
           }
         }
       } catch (IOException | BlipException e) {
         if (asked.equals(question)) {
-          events.add(new TopEvent.Failed(TlsAdvice.addTo(String.valueOf(e.getMessage()))));
+          // A token's expiry ends a stream too, so only a failure of the next attempt is shown.
+          if (!worked || e instanceof SocketTimeoutException) {
+            events.add(new TopEvent.Failed(TlsAdvice.addTo(String.valueOf(e.getMessage()))));
+          }
           LockSupport.parkNanos(RETRY_NANOS);
         }
       } finally {
