@@ -2,7 +2,6 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TokenSource;
-import io.blipmq.api.internal.TokenFile;
 import java.util.regex.Pattern;
 
 /** Asks a {@link TokenSource} once, and checks its answer. Stateless. */
@@ -26,7 +25,7 @@ public final class Tokens {
     } catch (Exception | LinkageError | AssertionError e) {
       // The cause is left out, because its text may quote a provider's response.
       throw failure(
-          source instanceof TokenFile
+          source instanceof TokenSource.FromFile
               ? "cannot read the token file " + e.getMessage()
               : "the token source has failed with " + e);
     }
@@ -42,7 +41,9 @@ public final class Tokens {
   }
 
   static String name(TokenSource source) {
-    return source instanceof TokenFile file ? "the token file " + file.file() : "the token source";
+    return source instanceof TokenSource.FromFile file
+        ? "the token file " + file.file()
+        : "the token source";
   }
 
   private static BlipException failure(String text) {

@@ -25,7 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** A client with a token source against the real broker. Here, a token is the time of its expiry. */
+/**
+ * A client with a token source against the real broker. Here, a token is the time of its expiry.
+ */
 final class ExpiringTokensIT {
   private static final Duration LONG = Duration.ofSeconds(30);
 

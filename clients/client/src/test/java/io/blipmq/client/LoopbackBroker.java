@@ -37,7 +37,10 @@ final class LoopbackBroker implements AutoCloseable {
   }
 
   private LoopbackBroker(
-      Optional<MessageLog> log, InetSocketAddress address, UnaryOperator<GatewayConfig> configure, Authenticator logins) {
+      Optional<MessageLog> log,
+      InetSocketAddress address,
+      UnaryOperator<GatewayConfig> configure,
+      Authenticator logins) {
     broker = Broker.open(BrokerConfig.defaults(256 << 20), log, Environment.system());
     try {
       GatewayConfig config = GatewayConfig.on(address).withEventLoops(1);

@@ -1,6 +1,9 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.TokenFile;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
@@ -20,6 +23,21 @@ public interface TokenSource {
 
   /** Returns a source that reads a file each time, so another program can replace the token. */
   static TokenSource file(Path file) {
-    return new TokenFile(file);
+    return new FromFile(file);
+  }
+
+  /** A file that holds one token, in UTF-8 or UTF-16. Immutable. */
+  record FromFile(Path file) implements TokenSource {
+    private static final int MAX_BYTES = 128 << 10;
+
+    @Override
+    public String token() throws IOException {
+      try (InputStream in = new FileInputStream(file.toFile())) {
+        // A token is ASCII, so UTF-16 adds only zero bytes and a byte order mark.
+        return new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1)
+            .replaceFirst("^(\\xEF\\xBB\\xBF|\\xFF\\xFE|\\xFE\\xFF)", "")
+            .replace("\0", "");
+      }
+    }
   }
 }

@@ -6,7 +6,6 @@ import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
 import io.blipmq.api.TokenSource;
 import io.blipmq.api.internal.Printable;
-import io.blipmq.api.internal.TokenFile;
 import io.blipmq.api.internal.WildcardHint;
 import io.blipmq.cli.shell.Failure;
 import io.blipmq.cli.shell.Shell;
@@ -198,7 +197,7 @@ public final class Blipmq implements Runnable {
   private Optional<TokenSource> tokenSource() {
     return Optional.ofNullable(tokenFile)
         .or(() ->
-            Optional.ofNullable(apiKey == null ? shell.variable(TokenFile.VARIABLE) : null)
+            Optional.ofNullable(apiKey == null ? shell.variable("BLIPMQ_TOKEN_FILE") : null)
                 .map(Path::of))
         .map(TokenSource::file);
   }
