@@ -2,6 +2,7 @@ package io.blipmq.junit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
@@ -9,6 +10,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.TopicStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +27,7 @@ import java.util.function.Supplier;
 public final class TopicAssert {
   private static final long PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
   private static final long PAUSE_NANOS = Duration.ofMillis(5).toNanos();
+  private static final String DEAD_LETTERS = "$dlq/";
 
   private final BlipMQ broker;
   private final String topic;
@@ -33,7 +37,7 @@ public final class TopicAssert {
     this.topic = topic;
   }
 
-  /** Returns the assertions for a topic, which need not exist yet. */
+  /** Returns the assertions for a topic, which need not exist yet, or for a group's pattern. */
   public static TopicAssert assertTopic(BlipMQ broker, String topic) {
     return new TopicAssert(broker, topic);
   }
@@ -54,10 +58,33 @@ public final class TopicAssert {
         "lag of group " + group + " on topic " + topic + " (empty if there is no such group)");
   }
 
-  /** Asserts that the group's dead letters from the topic have exactly these payloads, in order. */
+  /**
+   * Asserts that the group's dead letters from the topic have exactly these payloads, in order.
+   * Those of a pattern are ordered by the names of their dead-letter topics.
+   */
   public TopicAssert hasDeadLetters(String group, String... texts) {
-    assertTopic(broker, "$dlq/" + topic + "/" + group).hasMessages(texts);
+    if (TopicName.isPattern(topic)) {
+      return becomes(
+          List.of(texts),
+          () -> deadLetters(group),
+          "dead letters of group " + group + " of " + topic);
+    }
+    assertTopic(broker, DEAD_LETTERS + topic + "/" + group).hasMessages(texts);
     return this;
+  }
+
+  private List<String> deadLetters(String group) {
+    List<String> texts = new ArrayList<>();
+    for (TopicStats each : broker.topics().list()) {
+      String name = each.name();
+      if (name.startsWith(DEAD_LETTERS) && name.endsWith("/" + group)) {
+        int end = Math.max(DEAD_LETTERS.length(), name.length() - group.length() - 1);
+        if (TopicName.matches(topic, name.substring(DEAD_LETTERS.length(), end))) {
+          assertTopic(broker, name).messages().forEach(one -> texts.add(one.text()));
+        }
+      }
+    }
+    return texts;
   }
 
   /**
@@ -82,6 +109,13 @@ public final class TopicAssert {
   }
 
   private OptionalLong lag(String group) {
+    if (TopicName.isPattern(topic)) {
+      try {
+        return OptionalLong.of(broker.admin().groupStats(topic, group).lag());
+      } catch (BlipException.SubscriptionNotFound missing) {
+        return OptionalLong.empty();
+      }
+    }
     return broker.topics().list().stream()
         .filter(each -> each.name().equals(topic))
         .flatMap(each -> each.subscriptions().stream())

@@ -48,6 +48,20 @@ final class TopicAssertTest {
   }
 
   @Test
+  void takesThePatternOfAGroup(BlipMQ broker) throws InterruptedException {
+    try (Consumer billing = broker.subscribe("orders/#", "billing")) {
+      for (String order : List.of("1", "2")) {
+        broker.topic("orders/" + order).publish("order " + order);
+        billing.settle(new Settlement.Reject(List.of(billing.receive()))).join();
+      }
+    }
+    broker.topic("orders/3").publish("order 3");
+    assertTopic(broker, "orders/#")
+        .hasLag("billing", 1)
+        .hasDeadLetters("billing", "order 1", "order 2");
+  }
+
+  @Test
   void saysWhatIsThereInstead(BlipMQ broker) throws InterruptedException {
     broker.topic("orders").publish("two hats");
     Thread.currentThread().interrupt(); // so that it does not wait

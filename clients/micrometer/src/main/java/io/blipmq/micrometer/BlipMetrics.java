@@ -35,8 +35,8 @@ public final class BlipMetrics implements MeterBinder {
   private final List<Group> groups;
   private final LongSupplier nanos;
 
-  /** A consumer group on one topic. A group with a pattern counts once for each matching topic. */
-  private record Group(String topic, String name) {}
+  /** A consumer group on one topic, or on all topics of its pattern. */
+  record Group(String topic, String name) {}
 
   private BlipMetrics(
       BlipMQ broker, Tags tags, List<String> topics, List<Group> groups, LongSupplier nanos) {
@@ -64,7 +64,10 @@ public final class BlipMetrics implements MeterBinder {
     return new BlipMetrics(broker, tags, with(topics, topic), groups, nanos);
   }
 
-  /** Returns a copy that also binds the meters of a consumer group on a topic. */
+  /**
+   * Returns a copy that also binds the meters of a consumer group on a topic. With the pattern of a
+   * group, the meters have its totals.
+   */
   public BlipMetrics withGroup(String topic, String group) {
     return new BlipMetrics(broker, tags, topics, with(groups, new Group(topic, group)), nanos);
   }
@@ -82,9 +85,7 @@ public final class BlipMetrics implements MeterBinder {
 
   @Override
   public void bindTo(MeterRegistry registry) {
-    List<String> asked = new ArrayList<>(topics);
-    groups.forEach(group -> asked.add(group.topic()));
-    StatsCache statsCache = new StatsCache(broker, List.copyOf(asked), nanos);
+    StatsCache statsCache = new StatsCache(broker, topics, groups, nanos);
     Meters.broker(new Meters<>(registry, tags, statsCache, StatsCache.Answer::broker));
     for (String topic : topics) {
       Meters.topic(

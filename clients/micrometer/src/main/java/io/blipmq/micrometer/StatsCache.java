@@ -4,7 +4,9 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicStats;
+import io.blipmq.micrometer.BlipMetrics.Group;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,7 @@ final class StatsCache {
 
   private final BlipMQ broker;
   private final List<String> topics;
+  private final List<Group> groups;
   private final LongSupplier nanos;
 
   /** This field and those below are guarded by this object's monitor. */
@@ -32,14 +35,18 @@ final class StatsCache {
   private boolean begun;
   private long since;
 
-  StatsCache(BlipMQ broker, List<String> topics, LongSupplier nanos) {
+  StatsCache(BlipMQ broker, List<String> topics, List<Group> groups, LongSupplier nanos) {
     this.broker = broker;
     this.topics = topics;
+    this.groups = groups;
     this.nanos = nanos;
   }
 
   /** A snapshot. A part is null if it does not exist or the API key may not see it. */
-  record Answer(@Nullable BrokerStats broker, Map<String, TopicStats> topics) {
+  record Answer(
+      @Nullable BrokerStats broker,
+      Map<String, TopicStats> topics,
+      Map<Group, SubscriptionStats> totals) {
     @Nullable TopicStats topic(String name) {
       return topics.get(name);
     }
@@ -53,7 +60,7 @@ final class StatsCache {
           }
         }
       }
-      return null;
+      return totals.get(new Group(topic, name));
     }
   }
 
@@ -94,17 +101,29 @@ final class StatsCache {
 
   private Answer ask() {
     Map<String, TopicStats> answers = new HashMap<>();
-    for (String topic : topics) {
-      try {
-        answers.put(topic, broker.topics().describe(topic));
-      } catch (BlipException.TopicNotFound | BlipException.NotPermitted e) {
-        // The broker has responded, so it counts as reachable.
-      }
+    Map<Group, SubscriptionStats> totals = new HashMap<>();
+    topics.forEach(topic -> ifVisible(() -> answers.put(topic, broker.topics().describe(topic))));
+    for (Group group : groups) {
+      String topic = group.topic();
+      ifVisible(
+          TopicName.isPattern(topic)
+              ? () -> totals.put(group, broker.admin().groupStats(topic, group.name()))
+              : () -> answers.computeIfAbsent(topic, broker.topics()::describe));
     }
     try {
-      return new Answer(broker.stats(), answers);
+      return new Answer(broker.stats(), answers, totals);
     } catch (BlipException.NotPermitted e) {
-      return new Answer(null, answers);
+      return new Answer(null, answers, totals);
+    }
+  }
+
+  private static void ifVisible(Runnable question) {
+    try {
+      question.run();
+    } catch (BlipException.TopicNotFound
+        | BlipException.SubscriptionNotFound
+        | BlipException.NotPermitted e) {
+      // The broker has responded, so it counts as reachable.
     }
   }
 }

@@ -77,6 +77,20 @@ final class BlipMetricsIT {
     }
   }
 
+  @Test
+  void aGroupOnAPatternHasItsTotals() throws InterruptedException {
+    try (BlipMQ blip = BlipMQ.open()) {
+      metrics(blip).withGroup("orders/#", "shipping").bindTo(registry);
+      assertThat(gauge("blipmq.up")).isEqualTo(1);
+      assertThat(gauge("blipmq.group.lag")).isNaN();
+      blip.subscribe("orders/#", "shipping").close();
+      blip.topic("orders/1").publish("created");
+      blip.topic("orders/2").publish("created");
+      aSecondLater();
+      assertThat(gauge("blipmq.group.lag", "topic", "orders/#")).isEqualTo(2);
+    }
+  }
+
   private void showsWhatHappens(BlipMQ blip) throws InterruptedException {
     metrics(blip).withTopic("orders").withGroup("orders", "billing").bindTo(registry);
     assertThat(gauge("blipmq.up")).isEqualTo(1);

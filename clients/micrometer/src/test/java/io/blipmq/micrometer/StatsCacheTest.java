@@ -33,7 +33,8 @@ final class StatsCacheTest {
   private final AtomicLong nanos = new AtomicLong();
   private final AtomicInteger questions = new AtomicInteger();
   private Supplier<BrokerStats> stats = () -> SOME;
-  private final StatsCache statsCache = new StatsCache(new Asked(), List.of(), nanos::get);
+  private final StatsCache statsCache =
+      new StatsCache(new Asked(), List.of(), List.of(), nanos::get);
 
   @Test
   void asksOnceASecondHoweverManyMetersAreRead() {

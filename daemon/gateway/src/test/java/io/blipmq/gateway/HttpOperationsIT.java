@@ -86,6 +86,23 @@ final class HttpOperationsIT {
   }
 
   @Test
+  void aGroupOnAPatternIsListedOnceAndByTopicOnRequest() {
+    group("p%2F%23", "g");
+    publish("p%2F1", 1);
+    publish("p%2F2", 3);
+    publish("p%2F3", 2);
+    JsonNode totals = http.get(API + "/groups").expect(200).json();
+    assertThat(places(totals)).containsExactly("p/#/g");
+    assertThat(totals.get("groups").get(0).get("lag").asInt()).isEqualTo(6);
+    String byTopic = API + "/groups?totals=false&limit=2";
+    assertThat(places(http.get(byTopic).json())).containsExactly("p/1/g", "p/2/g");
+    assertThat(places(http.get(byTopic + "&after=p/2/g").json())).containsExactly("p/3/g");
+    assertThat(places(http.get(byTopic + "&sort=lag").json())).containsExactly("p/2/g", "p/3/g");
+    http.get(API + "/dead-letters?pattern=p%2F%23").problem(400, 400);
+    http.get(API + "/dead-letters?pattern=p%23&group=g").problem(400, 400);
+  }
+
+  @Test
   void groupsOfAllTopicsAreListedByNameOrByLag() {
     for (String topic : List.of("a", "b%2Fc", "t")) {
       group(topic, "x");

@@ -41,6 +41,7 @@ import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BackupDownload;
@@ -90,6 +91,7 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
       case "retained.list" -> page(retainedPage(admin, in), AdminTags::row);
       case "group.settings" -> List.of(settingsTags(admin.groupSettings(pattern(in), group(in))));
       case "group.alter" -> none(() -> admin.alterGroup(pattern(in), group(in), settings(in)));
+      case "group.stats" -> List.of(AdminTags.row(admin.groupStats(pattern(in), group(in))));
       case "group.jobs" ->
           JobPageCodec.rows(admin.jobs(pattern(in), group(in), JobPageCodec.query(in)));
       case "group.pause" -> rows(admin.pause(pattern(in), group(in)));
@@ -256,6 +258,11 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
   @Override
   public void alterGroup(String pattern, String group, GroupSettings changes) {
     call("group.alter", settingsTags(changes).with(PATTERN, pattern).with(GROUP, group));
+  }
+
+  @Override
+  public SubscriptionStats groupStats(String pattern, String group) {
+    return AdminTags.groupStats(call("group.stats", ofGroup(pattern, group)).getFirst());
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.blipmq.api.MessagePage;
 import io.blipmq.api.Purge;
 import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.internal.BackupSource;
 import io.netty.buffer.ByteBuf;
@@ -229,6 +230,19 @@ final class AdminTags {
             .toList();
     return MessagePage.of(
         messages, head.numbers("before"), head.numbers("after"), head.requireNumber("searched"));
+  }
+
+  static Tags row(SubscriptionStats group) {
+    Tags row = Tags.NONE.with("pattern", group.pattern()).with("group", group.name());
+    for (Map.Entry<String, Long> figure : StatsFields.of(group).entrySet()) {
+      row = row.with(figure.getKey(), figure.getValue().longValue());
+    }
+    return row.with("paused", group.paused() ? 1 : 0);
+  }
+
+  static SubscriptionStats groupStats(Tags row) {
+    return StatsFields.subscription(
+        row.require("pattern"), row.require("group"), row::requireNumber, List.of());
   }
 
   static Tags row(DeadLetterSummary letters) {

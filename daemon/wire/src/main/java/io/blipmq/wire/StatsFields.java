@@ -3,11 +3,15 @@ package io.blipmq.wire;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.DropStats;
 import io.blipmq.api.PartitionStats;
+import io.blipmq.api.Position;
 import io.blipmq.api.Rates;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 
 /**
  * Converts statistics to named numbers. The native protocol, HTTP and the command line share the
@@ -81,5 +85,27 @@ public final class StatsFields {
     fields.put("oldest_unsettled_ms", stats.oldestUnsettled().toMillis());
     fields.put("pinned_bytes", stats.pinnedBytes());
     return fields;
+  }
+
+  /** Builds a subscription's statistics from its named numbers and {@code paused}. */
+  static SubscriptionStats subscription(
+      String pattern, String name, ToLongFunction<String> fields, List<Position> positions) {
+    return new SubscriptionStats(
+        pattern,
+        name,
+        fields.applyAsLong("paused") != 0,
+        fields.applyAsLong("consumers"),
+        fields.applyAsLong("lag"),
+        fields.applyAsLong("in_flight"),
+        fields.applyAsLong("delivered"),
+        fields.applyAsLong("acknowledged"),
+        fields.applyAsLong("redelivered"),
+        fields.applyAsLong("expired"),
+        fields.applyAsLong("dropped"),
+        fields.applyAsLong("lost"),
+        fields.applyAsLong("dead_lettered"),
+        Duration.ofMillis(fields.applyAsLong("oldest_unsettled_ms")),
+        fields.applyAsLong("pinned_bytes"),
+        positions);
   }
 }

@@ -190,22 +190,6 @@ public record StatsReply(boolean last, List<Entry> entries) implements ServerFra
   }
 
   private static SubscriptionStats subscription(Entry entry, List<Position> positions) {
-    return new SubscriptionStats(
-        entry.pattern(),
-        entry.name(),
-        entry.get("paused") != 0,
-        entry.get("consumers"),
-        entry.get("lag"),
-        entry.get("in_flight"),
-        entry.get("delivered"),
-        entry.get("acknowledged"),
-        entry.get("redelivered"),
-        entry.get("expired"),
-        entry.get("dropped"),
-        entry.get("lost"),
-        entry.get("dead_lettered"),
-        Duration.ofMillis(entry.get("oldest_unsettled_ms")),
-        entry.get("pinned_bytes"),
-        positions);
+    return StatsFields.subscription(entry.pattern(), entry.name(), entry::get, positions);
   }
 }

@@ -524,7 +524,7 @@ public final class Broker implements AutoCloseable {
     registry.afterRecorded(consumer, listener);
   }
 
-  /** Returns the number of pending dead letters of every group and topic that has had some. */
+  /** Returns the number of pending dead letters of every group that has had some. May wait. */
   public List<PendingDeadLetters.Count> pendingDeadLetters() {
     return registry.deadLetters().counts();
   }

@@ -121,12 +121,9 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
       return List.of(usual);
     }
     List<String> topics = new ArrayList<>();
-    for (JsonNode one : api.list("dead_letters", HttpApi.path("dead-letters"))) {
-      if (TopicName.matches(group.pattern(), one.path("topic").asString())
-          && one.path("group").asString().equals(group.name())) {
-        topics.add(one.path("letters").asString());
-      }
-    }
+    Map<String, String> own = Map.of("pattern", group.pattern(), "group", group.name());
+    api.list("dead_letters", HttpApi.query(HttpApi.path("dead-letters"), own))
+        .forEach(one -> topics.add(one.path("letters").asString()));
     return topics;
   }
 }

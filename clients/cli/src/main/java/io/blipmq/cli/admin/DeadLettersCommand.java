@@ -6,10 +6,12 @@ import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /** {@code blipmq dead-letters}: lists which groups have given up on messages. */
@@ -26,10 +28,16 @@ import tools.jackson.databind.JsonNode;
       "Examples:",
       "  blipmq dead-letters",
       "  blipmq dead-letters show orders --group billing",
-      "  blipmq dead-letters resend orders --group billing --letter 0:17"
+      "  blipmq dead-letters resend orders --group billing --letter 0:17",
+      "  blipmq dead-letters resend 'orders/#' --group shipping"
     })
 public final class DeadLettersCommand implements Callable<Integer> {
   private final Blipmq blipmq;
+
+  @Option(
+      names = "--by-topic",
+      description = "List a group on a pattern once for each topic, instead of its totals.")
+  private boolean byTopic;
 
   public DeadLettersCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
@@ -39,7 +47,9 @@ public final class DeadLettersCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var listing = new Listing(blipmq, "topic", "group", "letters", "oldest", "reasons");
     String example = "";
-    for (JsonNode one : blipmq.api().list("dead_letters", HttpApi.path("dead-letters"))) {
+    String path = HttpApi.path("dead-letters");
+    String query = byTopic ? path : HttpApi.query(path, Map.of("totals", "true"));
+    for (JsonNode one : blipmq.api().list("dead_letters", query)) {
       example =
           ShellCommand.of("blipmq dead-letters show")
               .argument(one.path("topic").asString())

@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.TopicName;
 import io.blipmq.api.Units;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
@@ -13,9 +14,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /** {@code blipmq groups}: lists the groups of all topics. */
@@ -38,6 +41,11 @@ import tools.jackson.databind.JsonNode;
 public final class GroupsCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
+  @Option(
+      names = "--by-topic",
+      description = "List a group on a pattern once for each topic, instead of its totals.")
+  private boolean byTopic;
+
   public GroupsCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
@@ -45,7 +53,8 @@ public final class GroupsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     List<JsonNode> groups = new ArrayList<>();
-    blipmq.api().list("groups", HttpApi.path("groups")).forEach(groups::add);
+    Map<String, String> query = Map.of("totals", String.valueOf(!byTopic));
+    blipmq.api().list("groups", HttpApi.query(HttpApi.path("groups"), query)).forEach(groups::add);
     if (!blipmq.json()) {
       groups.sort(Comparator.comparingLong((JsonNode group) -> -group.path("lag").asLong()));
     }
@@ -85,6 +94,9 @@ public final class GroupsCommand implements Callable<Integer> {
     List<String> notes = new ArrayList<>();
     if (group.path("paused").asBoolean()) {
       notes.add("paused");
+    }
+    if (TopicName.isPattern(group.path("topic").asString())) {
+      notes.add(Plural.of(group.path("topics").asLong(), "topic"));
     }
     long letters = group.path("pending_dead_letters").asLong(0);
     if (letters > 0) {

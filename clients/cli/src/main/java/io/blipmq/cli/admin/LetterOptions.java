@@ -33,9 +33,9 @@ final class LetterOptions {
 
   @Option(
       names = "--up-to",
-      paramLabel = "OFFSET",
+      paramLabel = "NUMBER",
       description =
-          "Spare the dead letters that arrived after a dry run, which prints this offset.")
+          "Spare the dead letters that arrived after a dry run, which prints this number.")
   private @Nullable Long upTo;
 
   @Option(names = "--dry-run", description = "Only show how many dead letters would be affected.")

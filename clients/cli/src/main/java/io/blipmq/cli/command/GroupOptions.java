@@ -3,9 +3,7 @@ package io.blipmq.cli.command;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.TopicStats;
 import io.blipmq.wire.JsonWriter;
-import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
@@ -41,12 +39,15 @@ public final class GroupOptions {
    * @throws BlipException.TopicNotFound if the topic does not exist
    */
   public static boolean exists(BlipMQ broker, String pattern, String name) {
-    List<TopicStats> topics =
-        TopicName.isPattern(pattern)
-            ? broker.topics().list()
-            : List.of(broker.topics().describe(pattern));
-    return topics.stream()
-        .flatMap(topic -> topic.subscriptions().stream())
+    if (TopicName.isPattern(pattern)) {
+      try {
+        var ignored = broker.topics().groupSettings(pattern, name);
+        return true;
+      } catch (BlipException.SubscriptionNotFound missing) {
+        return false;
+      }
+    }
+    return broker.topics().describe(pattern).subscriptions().stream()
         .anyMatch(one -> one.name().equals(name) && one.pattern().equals(pattern));
   }
 

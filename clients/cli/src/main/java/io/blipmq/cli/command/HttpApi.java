@@ -50,7 +50,7 @@ public final class HttpApi {
         ? path
         : parameters.entrySet().stream()
             .map(each -> encode(each.getKey()) + "=" + encode(each.getValue()))
-            .collect(Collectors.joining("&", path + "?", ""));
+            .collect(Collectors.joining("&", path + (path.contains("?") ? "&" : "?"), ""));
   }
 
   public JsonNode get(String path) throws IOException {

@@ -69,9 +69,9 @@ function act(app, finding, action, changed) {
   const [path, query] = action.path.replace(/^\/api\/v1/, '').split('?');
   // The API puts a plus before the names . and ..
   const [, kind, topic, part, group, ...rest] = path.split('/').map((/** @type {string} */ name) => decodeURIComponent(name.replace(/^\+/, '')));
-  if (kind === 'topics' && part === 'messages') {
-    const letters = topic.startsWith('$dlq/') && finding.group;
-    return html`<a class="button small" href=${letters ? subjectAddress(finding.topic, finding.group, 'dead-letters') : topicAddress(topic)}>${action.label}</a>`;
+  if (action.method === 'GET' && kind !== 'explain') {
+    const letters = (kind === 'dead-letters' || topic?.startsWith('$dlq/')) && finding.group;
+    return html`<a class="button small" href=${letters ? subjectAddress(finding.topic, finding.group, 'dead-letters') : topicAddress(topic ?? finding.topic)}>${action.label}</a>`;
   }
   const { resend, resendOne } = letterActions(app, topic, group, changed);
   /** The group's own pages have the same actions. @type {Record<string, () => unknown>} */

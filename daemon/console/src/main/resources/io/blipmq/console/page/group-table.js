@@ -38,7 +38,7 @@ export const topicAddress = topic => (isPattern(topic) ? `#/topics?search=${enco
 export const subjectAddress = (topic, group, screen = 'groups') =>
   !topic ? '#/sessions'
   : !group || (screen === 'groups' && group.startsWith('#')) ? topicAddress(topic)
-  : screen === 'dead-letters' && isPattern(topic) ? '#/dead-letters' : `#${api.path(screen, topic, group)}`;
+  : `#${api.path(screen, topic, group)}`;
 
 /** @type {import('./table.js').Column<any>} */
 export const topicColumn = { title: 'Topic', by: group => group.topic, cell: group => html`<a class="quiet" href=${topicAddress(group.topic)}>${group.topic}</a>` };

@@ -43,7 +43,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
     return new MetricsPage(maxSubscriptions, maxTopics, shown);
   }
 
-  /** A subscription's figures on one topic. */
+  /** A named subscription's totals with its pattern as topic, or another's figures on a topic. */
   private record Row(String topic, SubscriptionStats stats) {}
 
   /** The rows that are shown, by each of the figures that select them. */
@@ -69,6 +69,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
             rank(SubscriptionStats::lag),
             rank(SubscriptionStats::pinnedBytes),
             rank(SubscriptionStats::lost));
+    figures.named().get().forEach(stats -> rows.add(new Row(stats.pattern(), stats)));
     long delayed = 0;
     // The figures of all subscriptions on all topics may not fit in the heap at once.
     for (TopicSummary summary : figures.topics().apply(maxSubscriptions)) {
@@ -76,7 +77,9 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
       delayed += topic.delayed();
       topics.add(summary);
       rows.byLag().skip(summary.idle());
-      topic.subscriptions().forEach(stats -> rows.add(new Row(topic.name(), stats)));
+      topic.subscriptions().stream()
+          .filter(stats -> stats.name().startsWith("#"))
+          .forEach(stats -> rows.add(new Row(topic.name(), stats)));
     }
     broker(out, figures.broker(), delayed);
     MemoryMetrics.write(out, figures.memory());

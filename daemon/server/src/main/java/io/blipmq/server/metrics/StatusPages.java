@@ -86,6 +86,7 @@ public final class StatusPages implements AutoCloseable {
       return new Figures(
           broker.stats(),
           broker.summaries()::awake,
+          broker.admin()::namedTotals,
           gateway.stats(),
           new JournalFigures(
               broker.logStats(),

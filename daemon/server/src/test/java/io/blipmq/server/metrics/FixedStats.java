@@ -83,6 +83,10 @@ final class FixedStats {
         List.of(subscription));
   }
 
+  private Stream<SubscriptionStats> named() {
+    return topics.stream().flatMap(topic -> topic.subscriptions().stream()).filter(one -> !one.name().startsWith("#"));
+  }
+
   Figures figures() {
     return new Figures(
         new BrokerStats(
@@ -97,6 +101,7 @@ final class FixedStats {
             18,
             19),
         _ -> topics.stream().map(topic -> new TopicSummary(topic, 0)).toList(),
+        this::named,
         connections(),
         new JournalFigures(
             new LogStats(

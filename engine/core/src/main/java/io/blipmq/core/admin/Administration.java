@@ -21,6 +21,7 @@ import io.blipmq.api.Purge;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
@@ -32,6 +33,7 @@ import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionTotals;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.explain.Report;
@@ -59,6 +61,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -399,10 +402,38 @@ public final class Administration
         .map(found -> new GroupStatus(found.settingsInForce(), found.progress()));
   }
 
-  /** Lazily returns the totals of the groups whose pattern and name are wanted. */
-  public Stream<GroupTotals> groupTotals(BiPredicate<String, String> wanted) {
+  @Override
+  public SubscriptionStats groupStats(String topicOrPattern, String group) {
     caller.checkWatch();
-    return GroupTotals.all(registry, wanted);
+    return SubscriptionTotals.of(group(topicOrPattern, group)).stats();
+  }
+
+  /**
+   * Lazily returns the totals of the groups whose pattern and name are wanted, sorted by both.
+   *
+   * @param prefix of the group's pattern, or of a topic that it reads
+   */
+  public Stream<GroupTotals> groupTotals(String prefix, BiPredicate<String, String> wanted) {
+    caller.checkWatch();
+    LogThread.checkMayWait();
+    return GroupTotals.all(registry, prefix, wanted);
+  }
+
+  /** Lazily returns the totals of all groups and persistent MQTT sessions. */
+  public Stream<SubscriptionStats> namedTotals() {
+    caller.checkWatch();
+    return GroupTotals.named(registry).map(one -> SubscriptionTotals.of(one).stats());
+  }
+
+  /** Lazily returns the wanted topics with a prefix and their groups, sorted by name. */
+  public Stream<TopicStats> groupsByTopic(String prefix, Predicate<String> wanted) {
+    caller.checkWatch();
+    return new TopicListing(registry)
+        .entries(prefix, "")
+        .filter(entry -> entry instanceof BrokerTopic && wanted.test(entry.name()))
+        .map(topic ->
+            TopicListing.stats(
+                (BrokerTopic) topic, registry.subscriptions().readingWithCursors(topic.name())));
   }
 
   /** Needs only the permission to subscribe, because a consumer can change the same settings. */
@@ -504,70 +535,82 @@ public final class Administration
 
   @Override
   public List<DeadLetterSummary> deadLetters(String after, int max) {
+    return deadLetterListing().byTopic(after, pageSize(max)).stream()
+        .map(DeadLetterListing.Entry::summary)
+        .toList();
+  }
+
+  /** Returns the lists of dead letters by topic and by group. */
+  public DeadLetterListing deadLetterListing() {
     caller.checkWatch();
     LogThread.checkMayWait();
-    return DeadLetterQueue.all(registry, after, pageSize(max));
+    return new DeadLetterListing(registry);
   }
 
   @Override
-  public long countDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    return countDeadLetters(topic, group, selection, Long.MAX_VALUE);
+  public long countDeadLetters(String topicOrPattern, String group, DeadLetterSelection selection) {
+    return countDeadLetters(topicOrPattern, group, selection, GroupDeadLetters.ALL);
   }
 
-  /** Counts only the dead letters before an offset of the dead-letter topic. */
+  /** Counts only the dead letters before a {@linkplain #nextDeadLetter bound}. */
   public long countDeadLetters(
-      String topic, String group, DeadLetterSelection selection, long upTo) {
-    return letters(topic, group, upTo).count(selection);
+      String pattern, String group, DeadLetterSelection selection, long upTo) {
+    return letters(pattern, group, selection, upTo).count();
   }
 
-  /** Returns the offset that a group's next dead letter will have. */
-  public long nextDeadLetter(String topic, String group) {
-    return letters(topic, group, Long.MAX_VALUE).end();
-  }
-
-  @Override
-  public long resendDeadLetters(String topic, String group) {
-    return resendDeadLetters(topic, group, DeadLetterSelection.all());
+  /** Returns a bound that spares a group's later dead letters; see {@link GroupDeadLetters}. */
+  public long nextDeadLetter(String pattern, String group) {
+    caller.checkManage();
+    LogThread.checkMayWait();
+    return GroupDeadLetters.nextBound(registry, pattern, group);
   }
 
   @Override
-  public long resendDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    return resendDeadLetters(topic, group, selection, Long.MAX_VALUE);
+  public long resendDeadLetters(String topicOrPattern, String group) {
+    return resendDeadLetters(topicOrPattern, group, DeadLetterSelection.all());
+  }
+
+  @Override
+  public long resendDeadLetters(
+      String topicOrPattern, String group, DeadLetterSelection selection) {
+    return resendDeadLetters(topicOrPattern, group, selection, GroupDeadLetters.ALL);
   }
 
   /** Counts the dead letters that a resend would take. Throws if the group is gone. */
-  public long previewResend(String topic, String group, DeadLetterSelection selection, long upTo) {
-    return letters(topic, group, upTo).previewResend(topic, group, selection);
+  public long previewResend(
+      String pattern, String group, DeadLetterSelection selection, long upTo) {
+    return letters(pattern, group, selection, upTo).requireReaders().count();
   }
 
-  /** Resends only the dead letters before an offset of the dead-letter topic. */
+  /** Resends only the dead letters before a {@linkplain #nextDeadLetter bound}. */
   public long resendDeadLetters(
-      String topic, String group, DeadLetterSelection selection, long upTo) {
-    return letters(topic, group, upTo)
+      String pattern, String group, DeadLetterSelection selection, long upTo) {
+    return letters(pattern, group, selection, upTo)
         .resend(
-            topic,
-            group,
-            selection,
             shared.deadLetterLock(),
-            count -> counted("dead_letters.resent", topic, "group", group, count));
+            count -> counted("dead_letters.resent", pattern, "group", group, count));
   }
 
   @Override
-  public long discardDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    return discardDeadLetters(topic, group, selection, Long.MAX_VALUE);
-  }
-
-  /** Discards only the dead letters before an offset of the dead-letter topic. */
   public long discardDeadLetters(
-      String topic, String group, DeadLetterSelection selection, long upTo) {
-    long count = letters(topic, group, upTo).discard(selection, shared.deadLetterLock());
-    return counted("dead_letters.discarded", topic, "group", group, count);
+      String topicOrPattern, String group, DeadLetterSelection selection) {
+    return discardDeadLetters(topicOrPattern, group, selection, GroupDeadLetters.ALL);
   }
 
-  private DeadLetterQueue letters(String topic, String group, long upTo) {
+  /** Discards only the dead letters before a {@linkplain #nextDeadLetter bound}. */
+  public long discardDeadLetters(
+      String pattern, String group, DeadLetterSelection selection, long upTo) {
+    return letters(pattern, group, selection, upTo)
+        .discard(
+            shared.deadLetterLock(),
+            count -> counted("dead_letters.discarded", pattern, "group", group, count));
+  }
+
+  private GroupDeadLetters letters(
+      String pattern, String group, DeadLetterSelection selection, long upTo) {
     caller.checkManage();
     LogThread.checkMayWait();
-    return DeadLetterQueue.of(registry, topic, group).before(upTo);
+    return new GroupDeadLetters(registry, pattern, group, selection, upTo);
   }
 
   // ---- delayed messages and schedules

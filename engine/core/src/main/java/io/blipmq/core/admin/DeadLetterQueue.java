@@ -2,18 +2,16 @@ package io.blipmq.core.admin;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DeadLetterSelection;
-import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
-import io.blipmq.api.TopicName;
-import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.registry.DeadLetterTopics.Source;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
@@ -23,18 +21,11 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /**
  * The pending dead letters of one group of a topic, for operators, who resend or discard them.
@@ -43,56 +34,26 @@ import java.util.function.LongConsumer;
 final class DeadLetterQueue {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-  /** How many of the oldest dead letters a summary reads. */
-  private static final int MAX_SUMMARIZED = 1_000;
-
   private final Registry registry;
   private final PendingDeadLetters pending;
+  private final Source source;
   private final BrokerTopic letters;
   private final Partition partition;
 
   /** The dead letters from this offset on are left alone. */
   private final long upTo;
 
-  private DeadLetterQueue(Registry registry, BrokerTopic letters) {
-    this(registry, letters, Long.MAX_VALUE);
+  DeadLetterQueue(Registry registry, Source source) {
+    this(registry, source, Long.MAX_VALUE);
   }
 
-  private DeadLetterQueue(Registry registry, BrokerTopic letters, long upTo) {
+  private DeadLetterQueue(Registry registry, Source source, long upTo) {
     this.upTo = upTo;
     this.registry = registry;
     this.pending = registry.deadLetters();
-    this.letters = letters;
-    this.partition = letters.partitions().getFirst();
-  }
-
-  /**
-   * Returns the dead letters of a group.
-   *
-   * @throws BlipException.TopicNotFound if it has no dead-letter topic
-   */
-  static DeadLetterQueue of(Registry registry, String topic, String group) {
-    BrokerTopic letters = registry.topics().find(DeadLetters.topic(topic, group));
-    if (letters == null) {
-      throw new BlipException.TopicNotFound(
-          TopicName.isPattern(topic)
-              ? "dead letters are kept for each topic; name a topic that " + topic + " matches"
-              : "there are no dead letters of group " + group + " of topic " + topic);
-    }
-    return new DeadLetterQueue(registry, letters);
-  }
-
-  /** Summarizes the groups that have pending dead letters, ordered by dead-letter topic. */
-  static List<DeadLetterSummary> all(Registry registry, String after, int most) {
-    return registry.topics().all().stream()
-        .filter(topic -> topic.hasDeadLetters() && topic.name().compareTo(after) > 0)
-        .sorted(Comparator.comparing(BrokerTopic::name))
-        .map(topic -> new DeadLetterQueue(registry, topic))
-        .filter(queue -> queue.count() > 0)
-        .map(DeadLetterQueue::summary)
-        .filter(summary -> summary.count() > 0)
-        .limit(most)
-        .toList();
+    this.source = source;
+    this.partition = source.letters();
+    this.letters = partition.topic();
   }
 
   /** Returns false only for a dead letter that has been resent or discarded. */
@@ -103,15 +64,33 @@ final class DeadLetterQueue {
 
   /** Returns only the dead letters before an offset. */
   DeadLetterQueue before(long offset) {
-    return new DeadLetterQueue(registry, letters, offset);
+    return new DeadLetterQueue(registry, source, offset);
+  }
+
+  /** Returns only the dead letters before a time, in milliseconds since 1970. */
+  DeadLetterQueue receivedBefore(long millis) {
+    long[] end = {partition.visible()};
+    MessageScan.Visitor findLater =
+        (offset, letter) -> {
+          boolean earlier = letter.receivedMillis() < millis;
+          end[0] = earlier ? end[0] : offset;
+          return earlier;
+        };
+    // Usually even the last one is earlier, and the others need not be read.
+    long last = Math.max(0, end[0] - 1);
+    var ignored = MessageScan.run(partition, last, end[0], findLater);
+    if (end[0] == last) {
+      ignored = MessageScan.run(partition, pending.first(partition), last, findLater);
+    }
+    return before(end[0]);
   }
 
   /** Returns the offset after the last dead letter. */
-  long end() {
+  private long end() {
     return Math.min(upTo, partition.visible());
   }
 
-  private long count() {
+  long count() {
     return count(end());
   }
 
@@ -119,42 +98,9 @@ final class DeadLetterQueue {
     return pending.count(partition, partition.firstKept(), end);
   }
 
-  private DeadLetterSummary summary() {
-    // Parse topic and group from the dead-letter topic's name. Names that are too long for it are
-    // missing there, so the values in the headers replace these below.
-    String name = letters.name().substring(DeadLetters.PREFIX.length());
-    String[] place = {
-      name.substring(0, name.lastIndexOf('/')), name.substring(name.lastIndexOf('/') + 1)
-    };
-    String[] oldest = {""};
-    SortedMap<String, Integer> reasons = new TreeMap<>();
-    SortedMap<String, Integer> causes = new TreeMap<>();
-    List<Long> seen = new ArrayList<>();
-    scan(
-        DeadLetterSelection.all(),
-        partition.visible(),
-        (offset, letter) -> {
-          if (seen.isEmpty()) {
-            place[0] = letter.headers().get(DeadLetters.TOPIC).orElse(place[0]);
-            place[1] = letter.headers().get(DeadLetters.SUBSCRIPTION).orElse(place[1]);
-            oldest[0] = letter.headers().get(DeadLetters.TIME).orElse("");
-          }
-          String reason = letter.headers().get(DeadLetters.REASON).orElse("unknown");
-          reasons.merge(reason, 1, Integer::sum);
-          causes.merge(letter.headers().get(DeadLetters.CAUSE).orElse(reason), 1, Integer::sum);
-          seen.add(offset);
-          return seen.size() < MAX_SUMMARIZED;
-        });
-    return DeadLetterSummary.of(place[0], place[1], letters.name(), count(), time(oldest[0]))
-        .withCounts(reasons, causes);
-  }
-
-  private static Optional<Instant> time(String header) {
-    try {
-      return Optional.of(Instant.parse(header));
-    } catch (DateTimeParseException e) {
-      return Optional.empty();
-    }
+  /** Visits the pending dead letters, the oldest first. */
+  void visit(MessageScan.Visitor visitor) {
+    scan(DeadLetterSelection.all(), end(), visitor);
   }
 
   private static boolean isAll(DeadLetterSelection selection) {
@@ -247,26 +193,20 @@ final class DeadLetterQueue {
    * Republishes dead letters to their topic, only for the group that gave up on them. Dead letters
    * that arrive meanwhile are left for the next resend.
    *
-   * @param resent receives the number resent, even if the resend stops early
-   * @return how many were resent
+   * @param resent runs after each dead letter
    * @throws BlipException.SubscriptionNotFound if the group does not read the topic any more
    * @throws BlipException.QueueFull if the topic or the group has no room for the next message
    */
-  long resend(
-      String topic,
-      String group,
-      DeadLetterSelection selection,
-      ReentrantLock lock,
-      LongConsumer resent) {
+  void resend(DeadLetterSelection selection, ReentrantLock lock, Runnable resent) {
+    String topic = source.topic();
+    String group = source.group();
     // Whatever refuses the request comes first, because the next step can create the topic.
-    var ignored = MessageFilter.parse(selection.filter());
-    List<Subscription> readers = readers(topic, group);
+    List<Subscription> readers = requireReaders();
     BrokerTopic target = registry.topic(topic);
     ResendRoom room = new ResendRoom(registry.services(), readers);
     // Clients let a scan correct only the messages that are marked as values. Groups get no scan.
     boolean scans = !readers.stream().allMatch(Subscription::named);
     boolean[] anyOutdated = {false};
-    long[] count = {0};
     Consumer<Message> resend =
         letter -> {
           new PurgedJobs(registry).forgetCopy(target, DeadLetters.jobId(letter), group);
@@ -277,34 +217,16 @@ final class DeadLetterQueue {
               room);
           // A newer value may have come while it waited for room.
           anyOutdated[0] |= outdated || isOutdated(topic, letter);
-          count[0]++;
+          resent.run();
         };
     pending.hold(partition);
     try {
       deal(selection, lock, (own, end) -> each(selection, end, own, resend));
-      return count[0];
-    } catch (BlipException.QueueFull | BlipException.StorageFull e) {
-      long left = count();
-      throw BlipException.of(
-          e.code(),
-          "the resend stopped after %s, and %d %s still pending: %s; then resend again"
-              .formatted(
-                  Plural.of(count[0], "dead letter"),
-                  left,
-                  left == 1 ? "is" : "are",
-                  e.getMessage()));
     } finally {
       if (anyOutdated[0] && scans) {
         ClientAdministration.rescan(registry, topic);
       }
-      resent.accept(count[0]);
     }
-  }
-
-  /** Counts what {@link #resend} would resend, and throws likewise if the group is gone. */
-  long previewResend(String topic, String group, DeadLetterSelection selection) {
-    var ignored = readers(topic, group);
-    return count(selection);
   }
 
   private boolean isOutdated(String topic, Message letter) {
@@ -312,7 +234,10 @@ final class DeadLetterQueue {
         && !registry.tables().retained().isCurrent(topic, letter);
   }
 
-  private List<Subscription> readers(String topic, String group) {
+  /** Returns the subscriptions that a resend is for; throws if they are gone. */
+  List<Subscription> requireReaders() {
+    String topic = source.topic();
+    String group = source.group();
     List<Subscription> readers =
         registry.subscriptions().reading(topic).stream()
             .filter(reader -> DeadLetters.owner(reader).equals(group))
@@ -338,7 +263,6 @@ final class DeadLetterQueue {
    * consumer, which makes the journal keep the dead letters until the work is done.
    */
   private void deal(DeadLetterSelection selection, ReentrantLock lock, Work work) {
-    var ignored = MessageFilter.parse(selection.filter());
     lock.lock();
     try {
       long end = end();

@@ -5,7 +5,8 @@
  * <pre>
  *   Administration ──▶ Caller: permissions and the audit trail
  *        ├──▶ PendingChange: waits for the log, then audits
- *        ├──▶ TopicListing, Previews, MessageBrowser, DeadLetterQueue
+ *        ├──▶ TopicListing, Previews, MessageBrowser, GroupTotals
+ *        ├──▶ DeadLetterListing, GroupDeadLetters ──▶ DeadLetterQueue
  *        ├──▶ ScheduleAdministration, ClientAdministration, Backups
  *        └──▶ registry.Registry
  * </pre>

@@ -78,6 +78,11 @@ public final class DeadLetters {
     return subscription.named() ? subscription.name() : UNNAMED;
   }
 
+  /** Returns whether a group is the broker's own, which tracks the pending dead letters. */
+  public static boolean isResending(String pattern, String group) {
+    return pattern.startsWith(PREFIX) && group.equals(RESENDING);
+  }
+
   /** The dead-letter topic of a subscription. */
   public static String topic(String topic, String group) {
     String name = PREFIX + topic + "/" + group;

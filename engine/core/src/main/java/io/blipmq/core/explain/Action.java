@@ -11,6 +11,9 @@ public sealed interface Action {
   /** Delivers one dead letter again, by its offset in the dead-letter topic. */
   record ResendDeadLetter(String topic, String group, long letter) implements Action {}
 
+  /** Lists a group's dead letters from all topics of its pattern. */
+  record ListDeadLetters(String pattern, String group) implements Action {}
+
   /** Reads messages without consuming them. */
   record ReadMessages(String topic) implements Action {}
 

@@ -3,6 +3,7 @@ package io.blipmq.core.explain;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.core.delivery.DeadLetters;
+import io.blipmq.core.registry.DeadLetterTopics.Source;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
@@ -61,9 +62,12 @@ final class DeadLetterCauses {
   }
 
   /** Counts the causes of the oldest pending dead letters; the most frequent cause comes first. */
-  static List<Map.Entry<Cause, Long>> ofPending(Partition letters, PendingDeadLetters pending) {
-    return read(letters, pending.first(letters)).entrySet().stream()
-        .filter(letter -> pending.count(letters, letter.getKey(), letter.getKey() + 1) > 0)
+  static List<Map.Entry<Cause, Long>> ofPending(List<Source> sample, PendingDeadLetters pending) {
+    return sample.stream()
+        .map(Source::letters)
+        .flatMap(letters ->
+            read(letters, pending.first(letters), sample.size()).entrySet().stream()
+                .filter(letter -> pending.count(letters, letter.getKey(), letter.getKey() + 1) > 0))
         .collect(
             Collectors.groupingBy(
                 letter -> Cause.of(letter.getValue()), TreeMap::new, Collectors.counting()))
@@ -73,8 +77,8 @@ final class DeadLetterCauses {
         .toList();
   }
 
-  /** Reads the headers of a few dead letters, starting at an offset. */
-  private static NavigableMap<Long, Headers> read(Partition letters, long from) {
+  /** Reads the headers of a few dead letters, starting at an offset, in one of several topics. */
+  private static NavigableMap<Long, Headers> read(Partition letters, long from, int topics) {
     NavigableMap<Long, Headers> found = new TreeMap<>();
     long[] bytes = {0};
     try {
@@ -82,11 +86,11 @@ final class DeadLetterCauses {
           MessageScan.run(
               letters,
               from,
-              from + MAX_LETTERS,
+              from + MAX_LETTERS / topics,
               (offset, letter) -> {
                 found.put(offset, letter.headers());
                 bytes[0] += letter.memoryBytes();
-                return bytes[0] < MAX_BYTES;
+                return bytes[0] < MAX_BYTES / topics;
               });
     } catch (BlipException e) {
       // Other checks report a journal that cannot be read, or memory that is full.

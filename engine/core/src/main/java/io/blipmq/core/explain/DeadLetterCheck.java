@@ -1,19 +1,19 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
-import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.explain.DeadLetterCauses.Cause;
-import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.topic.Partition;
+import io.blipmq.core.registry.DeadLetterTopics;
+import io.blipmq.core.registry.DeadLetterTotals;
+import io.blipmq.core.topic.BrokerTopic;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Finds dead letters that are pending, and that no group has acknowledged. */
 record DeadLetterCheck(EngineView engine) implements Check {
-  /** Causes are reported for only this many topics, because finding them may read the log. */
+  /** Causes are reported for only this many groups, because finding them may read the log. */
   private static final int MAX_READ = 20;
 
   @Override
@@ -23,48 +23,47 @@ record DeadLetterCheck(EngineView engine) implements Check {
 
   @Override
   public void run(Consumer<Finding> found) {
+    report(engine.deadLetters().topics().byGroup().values(), found);
+  }
+
+  @Override
+  public void run(BrokerTopic topic, Consumer<Finding> found) {
+    DeadLetterTopics topics = engine.deadLetters().topics();
+    report(
+        topics.ofTopic(topic.name()).map(one -> topics.totals(one.topic(), one.group())).toList(),
+        found);
+  }
+
+  private void report(Collection<DeadLetterTotals> groups, Consumer<Finding> found) {
     int read = 0;
-    for (PendingDeadLetters.Count count : engine.deadLetters().counts()) {
-      if (count.letters() > 0 && acknowledged(count) < count.letters()) {
-        found.accept(read++ < MAX_READ ? finding(count) : finding(count, List.of()));
+    for (DeadLetterTotals group : groups) {
+      if (group.acknowledged() < group.letters()) {
+        found.accept(read++ < MAX_READ ? finding(group) : finding(group, List.of()));
       }
     }
   }
 
-  private Optional<Partition> partition(PendingDeadLetters.Count count) {
-    return engine
-        .awake()
-        .apply(DeadLetters.topic(count.topic(), count.group()))
-        .map(letters -> letters.partitions().getFirst());
+  /** Describes a group that has pending dead letters; reads some of them. */
+  Finding finding(DeadLetterTotals group) {
+    return finding(group, DeadLetterCauses.ofPending(group.sample(), engine.deadLetters()));
   }
 
-  private long acknowledged(PendingDeadLetters.Count count) {
-    return partition(count).map(engine.deadLetters()::countAcknowledged).orElse(0L);
-  }
-
-  /** Describes a group's pending dead letters from one topic; reads some of them. */
-  Finding finding(PendingDeadLetters.Count count) {
-    return finding(
-        count,
-        partition(count)
-            .map(letters -> DeadLetterCauses.ofPending(letters, engine.deadLetters()))
-            .orElse(List.of()));
-  }
-
-  private Finding finding(PendingDeadLetters.Count count, List<Map.Entry<Cause, Long>> causes) {
-    String name = DeadLetters.topic(count.topic(), count.group());
-    long letters = count.letters();
-    long acknowledged = acknowledged(count);
+  private static Finding finding(DeadLetterTotals group, List<Map.Entry<Cause, Long>> causes) {
+    String largest = group.largest().orElseThrow().name();
+    long letters = group.letters();
+    long acknowledged = group.acknowledged();
     Cause commonest = causes.isEmpty() ? Cause.UNKNOWN : causes.getFirst().getKey();
     return new Finding(
             "dead-letters",
             acknowledged < letters ? Severity.WARNING : Severity.INFO,
             "Group \"%s\" of \"%s\" has given up on messages"
-                .formatted(count.group(), count.topic()),
+                .formatted(group.group(), group.pattern()),
             "%s in %s. %s%s"
                 .formatted(
                     Plural.subject(letters, "dead letter", "is", "are"),
-                    name,
+                    group.topics() == 1
+                        ? largest
+                        : Amounts.count(group.topics(), "topic") + ", such as " + largest,
                     why(letters, causes),
                     acknowledged == 0
                         ? ""
@@ -72,10 +71,12 @@ record DeadLetterCheck(EngineView engine) implements Check {
                                 .formatted(acknowledged)
                             + " when it needs the space."),
             commonest.remedy + " Then resend them.")
-        .about(count.topic(), count.group())
+        .about(group.pattern(), group.group())
         .with(
-            new Action.ReadMessages(name),
-            new Action.ResendDeadLetters(count.topic(), count.group()));
+            group.topics() == 1
+                ? new Action.ReadMessages(largest)
+                : new Action.ListDeadLetters(group.pattern(), group.group()),
+            new Action.ResendDeadLetters(group.pattern(), group.group()));
   }
 
   private static String why(long letters, List<Map.Entry<Cause, Long>> causes) {

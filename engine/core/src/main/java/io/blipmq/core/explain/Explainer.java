@@ -1,6 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.search.Waiters;
@@ -154,6 +155,7 @@ public final class Explainer {
   public List<GroupAttempts> attempts() {
     return engine.subscriptions().stream()
         .filter(one -> one.named() && !one.pattern().isEmpty())
+        .filter(one -> !DeadLetters.isResending(one.pattern(), one.name()))
         .map(GroupAttempts::of)
         .toList();
   }

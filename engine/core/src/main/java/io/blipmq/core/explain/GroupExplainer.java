@@ -7,7 +7,7 @@ import io.blipmq.core.delivery.Progress;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.delivery.WorkerProcesses;
-import io.blipmq.core.registry.PendingDeadLetters;
+import io.blipmq.core.registry.DeadLetterTotals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -80,15 +80,17 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         "Upgrade the client, or subscribe with the tag progress.");
   }
 
-  /** Returns the group's pending dead letters, for each of its topics that has some. */
-  private Stream<PendingDeadLetters.Count> letters() {
+  /** Returns the pending dead letters: a group's in one sum, and an MQTT session's by topic. */
+  private Stream<DeadLetterTotals> letters() {
     String group = DeadLetters.owner(subscription);
-    return subscription.positions().partitions().stream()
-        .map(partition -> partition.topic().name())
+    Stream<String> patterns =
+        subscription.pattern().isEmpty()
+            ? subscription.positions().partitions().stream().map(one -> one.topic().name())
+            : Stream.of(subscription.pattern());
+    return patterns
         .distinct()
-        .map(topic ->
-            new PendingDeadLetters.Count(topic, group, engine.deadLetters().count(topic, group)))
-        .filter(count -> count.letters() > 0);
+        .map(pattern -> engine.deadLetters().topics().totals(pattern, group))
+        .filter(totals -> totals.letters() > 0);
   }
 
   /** Describes a group's filter; empty if it has none, and none has skipped a message. */
@@ -115,7 +117,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   }
 
   private Finding upToDate() {
-    long letters = letters().mapToLong(PendingDeadLetters.Count::letters).sum();
+    long letters = letters().mapToLong(DeadLetterTotals::letters).sum();
     return new Finding(
         "group-up-to-date",
         Severity.INFO,

@@ -16,7 +16,6 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.TopicRules;
 import io.blipmq.core.topic.table.Table;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,27 +57,19 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     this.resends = registry.tables().table(RESENDS);
   }
 
-  /**
-   * The number of a group's pending dead letters from one topic. If the two names together are too
-   * long for a topic name, they are the hashes that {@link DeadLetters#topic} uses instead.
-   */
+  /** The number of a group's pending dead letters from a topic, or from all of its pattern. */
   public record Count(String topic, String group, long letters) {}
 
-  /** Returns a count for every dead-letter topic, even if it is 0. Does not read the journal. */
+  /** Returns a count for every group with a dead-letter topic, even if it is 0. May wait. */
   public List<Count> counts() {
-    List<Count> counts = new ArrayList<>();
-    registry
-        .topics()
-        .entries(DeadLetters.PREFIX, "")
-        .forEach(entry -> {
-          String name = entry.name().substring(DeadLetters.PREFIX.length());
-          if (entry instanceof BrokerTopic letters && name.contains("/")) {
-            String group = name.substring(name.lastIndexOf('/') + 1);
-            String topic = name.substring(0, name.length() - group.length() - 1);
-            counts.add(new Count(topic, group, count(letters.partitions().getFirst())));
-          }
-        });
-    return counts;
+    return topics().byGroup().values().stream()
+        .map(one -> new Count(one.pattern(), one.group(), one.letters()))
+        .toList();
+  }
+
+  /** Returns the search for the dead-letter topics of groups. */
+  public DeadLetterTopics topics() {
+    return new DeadLetterTopics(registry);
   }
 
   /** Counts a group's pending dead letters from one topic. Does not read the journal. */
@@ -203,9 +194,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   /** Whether this is the broker's group for tracking pending dead letters, without consumers. */
   static boolean isIdleGroup(Subscription group) {
-    return group.pattern().startsWith(DeadLetters.PREFIX)
-        && group.name().equals(DeadLetters.RESENDING)
-        && !group.hasConsumers();
+    return DeadLetters.isResending(group.pattern(), group.name()) && !group.hasConsumers();
   }
 
   private boolean isHeld(String topic) {

@@ -341,8 +341,8 @@ final class JobsTest {
     engine.reader("t/+", GROUP);
     assertThatThrownBy(() -> engine.broker.admin().groupSettings("t/a", "g"))
         .hasMessageContaining("that group reads the pattern t/+");
-    assertThatThrownBy(() -> engine.broker.admin().resendDeadLetters("t/+", "g"))
-        .hasMessageContaining("name a topic that t/+ matches");
+    assertThatThrownBy(() -> engine.broker.admin().resendDeadLetters("t/#", "g"))
+        .hasMessageContaining("there is no group g of t/#");
   }
 
   @Test

@@ -61,11 +61,9 @@ class DeadLetterExplanationTest {
     assertThat(group("mail/+").getFirst().title())
         .isEqualTo("Group \"g\" of \"mail/+\" has 3 dead letters");
     assertThat(group("mail/+").stream().skip(1).map(Finding::why))
-        .containsExactlyInAnyOrder(
-            "1 dead letter is in $dlq/mail/urgent/g. The last attempt was rejected by the consumer"
-                + " (1 letter).",
-            "2 dead letters are in $dlq/mail/normal/g. The last attempt was rejected by the"
-                + " consumer (2 letters).");
+        .containsExactly(
+            "3 dead letters are in 2 topics, such as $dlq/mail/normal/g. The last attempt was"
+                + " rejected by the consumer (3 letters).");
   }
 
   @Test

@@ -3,7 +3,18 @@ import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { ago, number } from '../format.js';
 import { head } from '../frame.js';
+import { topicAddress } from '../group-table.js';
 import { Listing } from '../listing.js';
+
+/** @param {any} row */
+export const lettersAddress = row => `#${api.path('dead-letters', row.topic, row.group)}`;
+
+/** @type {import('../table.js').Column<any>[]} */
+export const figureColumns = [
+  { title: 'Count', right: true, by: row => row.count, cell: row => number(row.count) },
+  { title: 'Causes', minor: true, cell: row => row.causes.map((/** @type {any} */ each) => html`<span class="tag">${each.cause} ${number(each.count)}</span> `) },
+  { title: 'Oldest', right: true, cell: row => (row.oldest ? ago(row.oldest) : '') },
+];
 
 /** @param {import('../app.js').app} app */
 export default function deadLetters(app) {
@@ -11,13 +22,12 @@ export default function deadLetters(app) {
     path: '/dead-letters',
     member: 'dead_letters',
     thing: 'group',
-    key: row => row.letters,
+    key: row => `${row.topic} ${row.group}`,
+    parameters: () => ({ totals: true }),
     columns: [
-      { title: 'Group', by: row => row.group, cell: row => html`<a href=${`#${api.path('dead-letters', row.topic, row.group)}`}>${row.group}</a>` },
-      { title: 'Topic', by: row => row.topic, cell: row => html`<a class="quiet" href=${`#${api.path('topics', row.topic)}`}>${row.topic}</a>` },
-      { title: 'Count', right: true, by: row => row.count, cell: row => number(row.count) },
-      { title: 'Causes', minor: true, cell: row => row.causes.map((/** @type {any} */ each) => html`<span class="tag">${each.cause} ${number(each.count)}</span> `) },
-      { title: 'Oldest', right: true, cell: row => (row.oldest ? ago(row.oldest) : '') },
+      { title: 'Group', by: row => row.group, cell: row => html`<a href=${lettersAddress(row)}>${row.group}</a>` },
+      { title: 'Topic', by: row => row.topic, cell: row => html`<a class="quiet" href=${topicAddress(row.topic)}>${row.topic}</a>` },
+      ...figureColumns,
     ],
   });
   return {

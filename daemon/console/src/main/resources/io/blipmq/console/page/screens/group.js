@@ -157,7 +157,7 @@ export default function group(app, pattern, name) {
           ${now.paused
             ? html`<button class="primary" @click=${() => change('resume', `${name} was resumed.`)}>Resume</button>`
             : html`<button @click=${() => change('pause', `${name} is paused: it receives no messages but keeps its position.`)}>Pause</button>`}
-          <button @click=${() => seek(app, path, name)}>Move …</button>
+          <button @click=${() => seek(app, path, name, isPattern(pattern))}>Move …</button>
           <button class="danger" @click=${remove}>Delete</button>` : '',
       })}
       ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : html`
@@ -170,6 +170,7 @@ export default function group(app, pattern, name) {
             ['Oldest unsettled', now.oldest_unsettled_ms > 0 ? duration(now.oldest_unsettled_ms) : '–'],
             isForJobs(now) ? ['Workers', number(jobs.summary?.workers.length)] : ['Consumers', number(now.consumers)],
             ['Dead letters', deadLetters(pattern, now)],
+            ...(isPattern(pattern) ? [['Topics', html`<a href=${`#/groups?${new URLSearchParams({ pattern, group: name })}`}>${compact(now.topics)}</a>`]] : []),
           ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
         </dl>` : ''}
       ${findings(app, merged((reasons?.findings ?? []).filter((/** @type {{ code: string }} */ each) => !SHOWN_ELSEWHERE.includes(each.code))), explain)}
@@ -242,8 +243,9 @@ function configure(app, path, group) {
  * @param {import('../app.js').app} app
  * @param {string} path
  * @param {string} name
+ * @param {boolean} onPattern
  */
-function seek(app, path, name) {
+function seek(app, path, name, onPattern) {
   let to = 'earliest';
   let value = '';
   let failure = '';
@@ -293,7 +295,8 @@ function seek(app, path, name) {
           @input=${(/** @type {any} */ e) => { value = e.target.value; preview(); }}></label>` : ''}
       <p class="notice" role="status">${failure || (plan ? outcome(plan) : 'A preview of the result appears here.')}</p>`,
     submit: async () => {
-      await api.change('POST', `${path}/seek`, { positions: plan.positions });
+      // A pattern's positions are refused once it has one more topic. Only the end moves after a preview.
+      await api.change('POST', `${path}/seek`, onPattern && to !== 'latest' ? { from: from() } : { positions: plan.positions });
       app.say(`${name} has been moved.`);
     },
   });

@@ -6,6 +6,8 @@ import { head } from '../frame.js';
 import { letterActions } from '../group-dialogs.js';
 import { again } from '../message.js';
 import { messageBrowser, payloadColumn, place } from '../messages.js';
+import { isPattern } from '../topic-search.js';
+import { patternLetters } from './pattern-letters.js';
 
 /** The API takes no more dead letters by their offsets. */
 const MAX_LISTED = 10_000;
@@ -15,6 +17,9 @@ const detail = message => message.headers?.['blip-dead-detail'] ?? '';
 
 /** @param {import('../app.js').app} app @param {string} topic @param {string} group */
 export default function letters(app, topic, group) {
+  if (isPattern(topic)) {
+    return patternLetters(app, topic, group);
+  }
   /** @type {Set<string>} */
   const marked = new Set();
   const actions = letterActions(app, topic, group, () => {

@@ -8,10 +8,14 @@ import static io.blipmq.gateway.http.Routes.Route.with;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DeadLetterSummary;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.DeadLetterListing;
+import io.blipmq.core.admin.DeadLetterListing.Entry;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
+import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes.Route;
@@ -21,6 +25,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import tools.jackson.core.JsonParser;
 
@@ -44,27 +49,40 @@ final class DeadLetterRequests {
   }
 
   static void list(Exchange exchange) {
-    exchange.request().query().allow(List.of("after", "limit"));
-    Page page = Page.of(exchange.request().query());
+    Query query = exchange.request().query();
+    query.allow(List.of("after", "limit", "totals", "pattern", "group"));
+    Page page = Page.of(query);
+    boolean totals = query.flag("totals");
+    Optional<String> pattern = query.text("pattern").map(TopicName::checkPattern);
+    Optional<String> group = query.text("group");
+    if (pattern.isPresent() != group.isPresent() || (totals && group.isPresent())) {
+      throw new BlipException.InvalidRequest(
+          "to list one group's dead letters by topic, give both pattern and group, and omit"
+              + " totals");
+    }
     Api.answer(
         exchange,
         admin -> {
-          List<DeadLetterSummary> found = admin.deadLetters(page.after(), page.limit() + 1);
+          DeadLetterListing listing = admin.deadLetterListing();
+          int most = page.limit() + 1;
+          List<Entry> found =
+              totals
+                  ? listing.byGroup(page.after(), most)
+                  : pattern.isPresent()
+                      ? listing.byTopic(pattern.get(), group.orElseThrow(), page.after(), most)
+                      : listing.byTopic(page.after(), most);
           return Response.json(json -> {
             json.beginObject();
-            page.write(
-                json,
-                "dead_letters",
-                found,
-                DeadLetterSummary::lettersTopic,
-                one -> write(json, one));
+            page.write(json, "dead_letters", found, Entry::place, one -> write(json, one));
             json.endObject();
           });
         });
   }
 
-  private static void write(JsonWriter json, DeadLetterSummary one) {
+  private static void write(JsonWriter json, Entry entry) {
+    DeadLetterSummary one = entry.summary();
     json.beginObject().name("topic").value(one.topic()).name("group").value(one.group());
+    json.name("topics").value(entry.topics());
     json.name("letters").value(one.lettersTopic()).name("count").value(one.count());
     one.oldest().ifPresent(oldest -> json.name("oldest").value(oldest.toString()));
     writeCounts(json, "reason", one.reasons());
@@ -93,7 +111,7 @@ final class DeadLetterRequests {
         Administration admin, String topic, String group, DeadLetterSelection selection, long upTo);
   }
 
-  /** A dry run returns an offset that can limit the real call to the same dead letters. */
+  /** A dry run returns a bound that can limit the real call to the same dead letters. */
   private static void deal(Exchange exchange, Deal preview, Deal deal) {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN, "letter"));

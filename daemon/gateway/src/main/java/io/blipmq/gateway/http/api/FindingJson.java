@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
@@ -76,6 +77,14 @@ final class FindingJson {
                   .option("--letter", "0:" + letter),
               HttpMethod.POST,
               group(topic, group) + "/dead-letters/resend?letter=0:" + letter);
+      case Action.ListDeadLetters(String pattern, String group) ->
+          new Help(
+              "Read them",
+              ShellCommand.of("blipmq dead-letters show")
+                  .argument(pattern)
+                  .option("--group", group),
+              HttpMethod.GET,
+              Api.ROOT + "/dead-letters?pattern=" + encoded(pattern) + "&group=" + encoded(group));
       case Action.ReadMessages(String topic) ->
           new Help(
               "Read them",
@@ -85,7 +94,9 @@ final class FindingJson {
                   .option("--wait", "1s")
                   .option("--format", "json"),
               HttpMethod.GET,
-              Api.ROOT + "/topics/" + segment(topic) + "/messages?from=earliest");
+              TopicName.isPattern(topic)
+                  ? Api.ROOT + "/topics?search=" + encoded(topic)
+                  : Api.ROOT + "/topics/" + segment(topic) + "/messages?from=earliest");
       case Action.ResumeGroup(String topic, String group) ->
           new Help(
               "Resume it",

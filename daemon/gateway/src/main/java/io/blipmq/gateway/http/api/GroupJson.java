@@ -4,14 +4,14 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.GroupStatus;
+import io.blipmq.core.admin.GroupTotals;
 import io.blipmq.core.delivery.Progress;
+import io.blipmq.core.registry.DeadLetterTotals;
 import io.blipmq.wire.JsonWriter;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
 
 /** Writes the groups of one response with their figures and settings. One thread. */
 final class GroupJson {
@@ -61,14 +61,11 @@ final class GroupJson {
   }
 
   /** Writes the members that a group's totals have in addition. */
-  void writeTopics(String group, List<String> topics) {
-    ToLongFunction<String> letters = topic -> admin.pendingDeadLetters(topic, group);
-    long pending = topics.stream().mapToLong(letters).sum();
-    json.name("topics").value(topics.size()).name("pending_dead_letters").value(pending);
-    if (pending > 0) {
-      json.name("most_dead_letters_from")
-          .value(topics.stream().max(Comparator.comparingLong(letters)).orElseThrow());
-    }
+  void writeTotals(GroupTotals totals) {
+    DeadLetterTotals letters = totals.deadLetters();
+    json.name("topics").value(totals.topics());
+    json.name("pending_dead_letters").value(letters.letters());
+    letters.largest().ifPresent(most -> json.name("most_dead_letters_from").value(most.topic()));
   }
 
   static void writeSettings(JsonWriter json, GroupSettings settings) {

@@ -2,21 +2,23 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.SubscriptionStats;
-import io.blipmq.core.Broker;
 import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.GroupTotals;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Response;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Lists the groups, with one entry for each topic that a group reads, or one with its totals. The
+ * Lists the groups, each once with its totals, or on request once for each topic that it reads. The
  * list is sorted by topic and group, or by lag. It omits MQTT sessions and unnamed subscriptions.
  * Stateless.
  */
@@ -30,14 +32,8 @@ final class GroupList {
 
   private GroupList() {}
 
-  /**
-   * An entry with totals has its pattern as {@code topic}, and all that it reads as {@code topics}.
-   */
-  private record Entry(String topic, SubscriptionStats stats, List<String> topics) {
-    boolean hasPrefix(String prefix) {
-      return topic.startsWith(prefix) || topics.stream().anyMatch(one -> one.startsWith(prefix));
-    }
-
+  /** An entry with totals has its pattern as {@code topic}. */
+  private record Entry(String topic, SubscriptionStats stats, Optional<GroupTotals> totals) {
     boolean isGroup() {
       return !stats.pattern().isEmpty() && !stats.name().startsWith("#");
     }
@@ -46,19 +42,20 @@ final class GroupList {
     String place() {
       return topic + "/" + stats.name();
     }
+  }
 
-    boolean isBehind(String place) {
-      int slash = place.lastIndexOf('/');
-      int order = slash < 0 ? 1 : topic.compareTo(place.substring(0, slash));
-      return order > 0 || (order == 0 && stats.name().compareTo(place.substring(slash + 1)) > 0);
-    }
+  /** Returns whether a group of a topic comes after a {@link Entry#place}. */
+  private static boolean isBehind(String topic, String group, String place) {
+    int slash = place.lastIndexOf('/');
+    int order = slash < 0 ? 1 : topic.compareTo(place.substring(0, slash));
+    return order > 0 || (order == 0 && group.compareTo(place.substring(slash + 1)) > 0);
   }
 
   static void answer(Exchange exchange) {
     Query query = exchange.request().query();
     query.allow(
         List.of("prefix", "after", "limit", "sort", "totals", "pattern", "group", "search"));
-    boolean totals = query.flag("totals");
+    boolean totals = query.text("totals").isEmpty() || query.flag("totals");
     Predicate<String> search = TopicSearch.of(query);
     BiPredicate<String, String> wanted =
         (pattern, group) ->
@@ -68,16 +65,14 @@ final class GroupList {
     String prefix = query.text("prefix").orElse("");
     Page page = Page.of(query);
     boolean byLag = byLag(query);
-    Broker broker = exchange.services().broker();
     Administration admin = Api.admin(exchange);
     exchange.answerSlowly(() -> {
+      Stream<Entry> all =
+          totals
+              ? totals(admin, prefix, wanted, page.after())
+              : byTopic(admin, prefix, wanted, page.after());
       List<Entry> found =
-          (totals ? totals(admin, wanted) : byTopic(broker, wanted))
-              .filter(entry -> entry.hasPrefix(prefix))
-              .filter(entry -> entry.isBehind(page.after()))
-              .sorted(byLag ? BY_LAG : BY_NAME)
-              .limit(page.limit() + (byLag ? 0 : 1L))
-              .toList();
+          byLag ? slowest(all, page.limit()) : all.limit(page.limit() + 1L).toList();
       return Response.json(json -> {
         json.beginObject();
         GroupJson groups = new GroupJson(admin, json);
@@ -85,9 +80,7 @@ final class GroupList {
             entry -> {
               json.beginObject().name("topic").value(entry.topic());
               groups.writeMembers(entry.stats());
-              if (totals) {
-                groups.writeTopics(entry.stats().name(), entry.topics());
-              }
+              entry.totals().ifPresent(groups::writeTotals);
               json.endObject();
             };
         if (byLag) {
@@ -113,18 +106,34 @@ final class GroupList {
     return sort.equals("lag");
   }
 
-  private static Stream<Entry> totals(Administration admin, BiPredicate<String, String> wanted) {
-    return admin
-        .groupTotals(wanted.and(TopicJson::isListed))
-        .map(one -> new Entry(one.stats().pattern(), one.stats(), one.topics()));
+  /** Keeps only one page in memory, because there may be an entry for each of many topics. */
+  private static List<Entry> slowest(Stream<Entry> all, int most) {
+    PriorityQueue<Entry> kept = new PriorityQueue<>(BY_LAG.reversed());
+    all.forEach(entry -> {
+      kept.add(entry);
+      if (kept.size() > most) {
+        kept.remove();
+      }
+    });
+    return kept.stream().sorted(BY_LAG).toList();
   }
 
-  private static Stream<Entry> byTopic(Broker broker, BiPredicate<String, String> wanted) {
-    return broker.awakeTopics().stream()
+  private static Stream<Entry> totals(
+      Administration admin, String prefix, BiPredicate<String, String> wanted, String after) {
+    return admin
+        .groupTotals(prefix, wanted.and((pattern, group) -> isBehind(pattern, group, after)))
+        .map(one -> new Entry(one.stats().pattern(), one.stats(), Optional.of(one)));
+  }
+
+  private static Stream<Entry> byTopic(
+      Administration admin, String prefix, BiPredicate<String, String> wanted, String after) {
+    String first = after.substring(0, Math.max(0, after.lastIndexOf('/')));
+    return admin
+        .groupsByTopic(prefix, topic -> topic.compareTo(first) >= 0)
         .flatMap(topic ->
             TopicJson.subscriptions(topic).stream()
-                .map(stats -> new Entry(topic.name(), stats, List.of())))
-        .filter(Entry::isGroup)
+                .map(stats -> new Entry(topic.name(), stats, Optional.empty())))
+        .filter(entry -> entry.isGroup() && isBehind(entry.topic(), entry.stats().name(), after))
         .filter(entry -> wanted.test(entry.stats().pattern(), entry.stats().name()));
   }
 }

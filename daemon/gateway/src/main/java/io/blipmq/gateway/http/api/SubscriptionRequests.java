@@ -77,19 +77,11 @@ final class SubscriptionRequests {
         exchange,
         admin ->
             removal.run(
-                () -> Removal.Preview.of(backlog(admin, pattern, group)),
+                () -> Removal.Preview.of(admin.groupStats(pattern, group).lag()),
                 () -> {
                   admin.deleteGroup(pattern, group);
                   return Response.empty(HttpResponseStatus.NO_CONTENT);
                 }));
-  }
-
-  private static long backlog(Administration admin, String pattern, String group) {
-    var ignored = admin.groupSettings(pattern, group); // throws if there is no such group
-    return admin
-        .groupTotals((itsPattern, name) -> itsPattern.equals(pattern) && name.equals(group))
-        .mapToLong(totals -> totals.stats().lag())
-        .sum();
   }
 
   static void list(Exchange exchange) {

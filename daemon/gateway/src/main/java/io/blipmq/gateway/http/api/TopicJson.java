@@ -86,12 +86,8 @@ final class TopicJson {
   /** A topic's subscriptions, without the one that the broker uses to resend dead letters. */
   static List<SubscriptionStats> subscriptions(TopicStats topic) {
     return topic.subscriptions().stream()
-        .filter(each -> isListed(topic.name(), each.name()))
+        .filter(each -> !DeadLetters.isResending(topic.name(), each.name()))
         .toList();
-  }
-
-  static boolean isListed(String topic, String group) {
-    return !topic.startsWith(DeadLetters.PREFIX) || !group.equals(DeadLetters.RESENDING);
   }
 
   /** Applies a request body to a topic's options; an empty body changes nothing. */

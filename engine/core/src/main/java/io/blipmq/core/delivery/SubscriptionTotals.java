@@ -1,0 +1,122 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.core.port.LogNeeds;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+
+/**
+ * The figures of a group or a persistent session over all its topics. Metrics, listings and the API
+ * all get them from {@link #of}. Immutable.
+ *
+ * @param stats the sums, without positions. The age is the highest of any topic, and a pinned
+ *     segment counts once.
+ * @param topics how many topics it reads
+ */
+public record SubscriptionTotals(SubscriptionStats stats, int topics) {
+  /** Deliveries wait while the lock is held, so it is released after this many cursors. */
+  private static final int CURSORS_PER_STEP = 64;
+
+  /** Adds up the figures of a named subscription. Any thread. */
+  public static SubscriptionTotals of(Subscription named) {
+    List<Cursor> cursors = named.lock.call(() -> List.copyOf(named.cursors()));
+    Sums sums = new Sums(named, pinsByTopic(named, cursors.size()));
+    for (int from = 0; from < cursors.size(); from += CURSORS_PER_STEP) {
+      List<Cursor> step = cursors.subList(from, Math.min(cursors.size(), from + CURSORS_PER_STEP));
+      named.lock.run(() -> step.forEach(sums::add));
+    }
+    return new SubscriptionTotals(sums.stats(), sums.topics);
+  }
+
+  /** Returns a function that gives at least the pins of a topic. An index pays only for many. */
+  private static IntFunction<List<LogNeeds.Pin>> pinsByTopic(Subscription named, int cursors) {
+    List<LogNeeds.Pin> pins = named.services().pins().get();
+    if (cursors <= CURSORS_PER_STEP) {
+      return topic -> pins;
+    }
+    Map<Integer, List<LogNeeds.Pin>> index =
+        pins.stream().collect(Collectors.groupingBy(LogNeeds.Pin::topic));
+    return topic -> index.getOrDefault(topic, List.of());
+  }
+
+  /** The sums so far. One thread. */
+  private static final class Sums {
+    private final Subscription named;
+    private final IntFunction<List<LogNeeds.Pin>> pins;
+    private final long nowMillis;
+    private final Map<Long, Long> bytesBySegment = new HashMap<>();
+    private Duration oldest = Duration.ZERO;
+    private int topics;
+    private long lag;
+    private long inFlight;
+    private long delivered;
+    private long acknowledged;
+    private long redelivered;
+    private long expired;
+    private long dropped;
+    private long lost;
+    private long deadLettered;
+
+    Sums(Subscription named, IntFunction<List<LogNeeds.Pin>> pins) {
+      this.named = named;
+      this.pins = pins;
+      this.nowMillis = named.services().millis();
+    }
+
+    /** Requires the subscription's lock. */
+    void add(Cursor cursor) {
+      PairFigures pair = PairFigures.of(named, cursor.partition(), nowMillis);
+      if (pair == null) {
+        return; // its topic has been deleted meanwhile
+      }
+      if (cursor.partitionIndex() == 0
+          || named.cursors.of(cursor.brokerTopic()).indexOf(cursor) == 0) {
+        topics++;
+      }
+      Duration age = pair.position().oldestUnsettled();
+      oldest = age.compareTo(oldest) > 0 ? age : oldest;
+      lag += pair.position().lag();
+      inFlight += pair.inFlight();
+      CursorCounters counters = pair.counters();
+      delivered += counters.delivered;
+      acknowledged += counters.acknowledged;
+      redelivered += counters.redelivered;
+      expired += counters.expired;
+      dropped += counters.dropped;
+      lost += counters.lost;
+      deadLettered += counters.deadLettered;
+      int topic = cursor.brokerTopic().id();
+      for (LogNeeds.Pin pin : pins.apply(topic)) {
+        if (pin.topic() == topic
+            && pin.partition() == cursor.partitionIndex()
+            && cursor.needs(pin.firstOffset(), pin.lastOffset())) {
+          bytesBySegment.put(pin.segment(), pin.bytes());
+        }
+      }
+    }
+
+    SubscriptionStats stats() {
+      return new SubscriptionStats(
+          named.pattern(),
+          named.name(),
+          named.isPaused(),
+          named.lock.call(() -> named.consumers.all().size()),
+          lag,
+          inFlight,
+          delivered,
+          acknowledged,
+          redelivered,
+          expired,
+          dropped,
+          lost,
+          deadLettered,
+          oldest,
+          bytesBySegment.values().stream().mapToLong(Long::longValue).sum(),
+          List.of());
+    }
+  }
+}

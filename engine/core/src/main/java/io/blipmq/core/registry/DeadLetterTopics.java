@@ -1,0 +1,172 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Headers;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.delivery.DeadLetters;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Finds the dead-letter topics of groups. A group on a pattern has one for each topic from which it
+ * has given up on a message, and that topic may be gone. So the work grows with the dead-letter
+ * topics, and not with the topics that a group reads.
+ *
+ * <p>For threads that may wait. It reads the journal only for a name that consists of hashes,
+ * because then only a dead letter's headers have the topic and the group.
+ */
+public final class DeadLetterTopics {
+  private static final String HASHED = DeadLetters.PREFIX + "long/";
+  private static final Pattern HASHES = Pattern.compile("[0-9a-f]{1,8}/[0-9a-f]{1,8}");
+
+  private final Registry registry;
+
+  DeadLetterTopics(Registry registry) {
+    this.registry = registry;
+  }
+
+  /**
+   * A group's dead letters from one topic.
+   *
+   * @param letters the only partition of the dead-letter topic
+   * @param pending how many are neither resent nor discarded
+   */
+  public record Source(String topic, String group, Partition letters, long pending) {
+    /** Returns the name of the dead-letter topic. */
+    public String name() {
+      return letters.topic().name();
+    }
+  }
+
+  /** Lazily returns the dead-letter topics after a name, sorted by name. */
+  public Stream<Source> after(String name) {
+    return topics(DeadLetters.PREFIX, name).map(this::source);
+  }
+
+  /** Lazily returns a group's dead-letter topics for a topic or pattern, sorted by name. */
+  public Stream<Source> of(String pattern, String group) {
+    if (!TopicName.isPattern(pattern)) {
+      return registry.topics().awake(DeadLetters.topic(pattern, group)).stream()
+          .map(letters -> source(pattern, group, letters.partitions().getFirst()));
+    }
+    String suffix = "/" + group;
+    String hashedSuffix = "/" + Integer.toHexString(group.hashCode());
+    return matching(pattern)
+        .filter(letters -> letters.name().endsWith(suffix) || letters.name().endsWith(hashedSuffix))
+        .map(this::source)
+        .filter(one -> one.group().equals(group) && TopicName.matches(pattern, one.topic()));
+  }
+
+  /** Returns a group's dead-letter topic for one topic, and wakes it if it is dormant. */
+  public Optional<Source> wake(String topic, String group) {
+    return Optional.ofNullable(registry.topics().find(DeadLetters.topic(topic, group)))
+        .map(letters -> source(topic, group, letters.partitions().getFirst()));
+  }
+
+  /** Lazily returns the dead-letter topics of all groups for one topic. */
+  public Stream<Source> ofTopic(String topic) {
+    return matching(topic).map(this::source).filter(one -> one.topic().equals(topic));
+  }
+
+  /** Adds up a group's dead letters from a topic or pattern. */
+  public DeadLetterTotals totals(String pattern, String group) {
+    var totals = new DeadLetterTotals(pattern, group, registry.deadLetters());
+    of(pattern, group).forEach(totals::add);
+    return totals;
+  }
+
+  /**
+   * Adds up the dead letters of each group, by {@link DeadLetterTotals#place}. A dead letter counts
+   * once, even if several groups of one name read its topic. If none does, it counts for its topic.
+   */
+  public SortedMap<String, DeadLetterTotals> byGroup() {
+    SortedMap<String, DeadLetterTotals> all = new TreeMap<>();
+    after("")
+        .forEach(one -> {
+          var none = new DeadLetterTotals(owner(one), one.group(), registry.deadLetters());
+          all.computeIfAbsent(none.place(), place -> none).add(one);
+        });
+    return all;
+  }
+
+  /** Returns the topic or pattern of the group that dead letters belong to. */
+  private String owner(Source source) {
+    SubscriptionRegistry groups = registry.subscriptions();
+    return groups.named(source.topic(), source.group()).isPresent()
+        ? source.topic()
+        : groups.readingWithCursors(source.topic()).stream()
+            .filter(one -> !one.pattern().isEmpty() && one.name().equals(source.group()))
+            .map(Subscription::pattern)
+            .min(Comparator.naturalOrder())
+            .orElse(source.topic());
+  }
+
+  /** Returns at least the dead-letter topics of the topics that a pattern matches, by name. */
+  private Stream<BrokerTopic> matching(String pattern) {
+    // The pattern a/# also matches the topic a, whose dead-letter topics begin with $dlq/a/ too.
+    String prefix = DeadLetters.PREFIX + pattern.split("[+#]", -1)[0];
+    if (prefix.startsWith(HASHED) || HASHED.startsWith(prefix)) {
+      return topics(prefix.startsWith(HASHED) ? HASHED : prefix, "");
+    }
+    return Stream.of(prefix, HASHED).sorted().flatMap(each -> topics(each, ""));
+  }
+
+  private Stream<BrokerTopic> topics(String prefix, String after) {
+    return registry
+        .topics()
+        .entries(prefix, after)
+        .filter(entry -> entry.name().lastIndexOf('/') > DeadLetters.PREFIX.length())
+        .filter(BrokerTopic.class::isInstance)
+        .map(BrokerTopic.class::cast);
+  }
+
+  private Source source(BrokerTopic letters) {
+    String name = letters.name();
+    int slash = name.lastIndexOf('/');
+    Source named =
+        source(
+            name.substring(DeadLetters.PREFIX.length(), slash),
+            name.substring(slash + 1),
+            letters.partitions().getFirst());
+    boolean hashed =
+        name.startsWith(HASHED) && HASHES.matcher(name.substring(HASHED.length())).matches();
+    return hashed && named.pending() > 0 ? fromHeaders(named) : named;
+  }
+
+  private Source source(String topic, String group, Partition letters) {
+    return new Source(topic, group, letters, registry.deadLetters().count(letters));
+  }
+
+  private Source fromHeaders(Source hashed) {
+    Partition letters = hashed.letters();
+    Source[] found = {hashed};
+    try {
+      var ignored =
+          MessageScan.run(
+              letters,
+              registry.deadLetters().first(letters),
+              letters.visible(),
+              (offset, letter) -> {
+                Headers headers = letter.headers();
+                found[0] =
+                    new Source(
+                        headers.get(DeadLetters.TOPIC).orElse(hashed.topic()),
+                        headers.get(DeadLetters.SUBSCRIPTION).orElse(hashed.group()),
+                        letters,
+                        hashed.pending());
+                return false;
+              });
+    } catch (BlipException e) {
+      // The journal cannot be read now, so these dead letters appear under their hashes.
+    }
+    return found[0];
+  }
+}

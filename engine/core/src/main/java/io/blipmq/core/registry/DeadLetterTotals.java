@@ -1,0 +1,93 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.core.registry.DeadLetterTopics.Source;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group's pending dead letters over all its topics. Its size does not depend on their number. One
+ * thread.
+ */
+public final class DeadLetterTotals {
+  private static final int MAX_SAMPLED = 20;
+
+  private record Aged(Source source, Duration age) {}
+
+  private final String pattern;
+  private final String group;
+  private final PendingDeadLetters pending;
+  private final List<Aged> sample = new ArrayList<>(1);
+  private @Nullable Source largest;
+  private long letters;
+  private long acknowledged;
+  private int topics;
+
+  DeadLetterTotals(String pattern, String group, PendingDeadLetters pending) {
+    this.pattern = pattern;
+    this.group = group;
+    this.pending = pending;
+  }
+
+  void add(Source source) {
+    if (source.pending() == 0) {
+      return;
+    }
+    topics++;
+    letters += source.pending();
+    acknowledged += pending.countAcknowledged(source.letters());
+    if (largest == null || source.pending() > largest.pending()) {
+      largest = source;
+    }
+    Duration age = source.letters().oldestAge();
+    int at = sample.size();
+    while (at > 0 && sample.get(at - 1).age().compareTo(age) < 0) {
+      at--;
+    }
+    sample.add(at, new Aged(source, age));
+    if (sample.size() > MAX_SAMPLED) {
+      sample.removeLast();
+    }
+  }
+
+  /** Returns the group's topic or pattern. */
+  public String pattern() {
+    return pattern;
+  }
+
+  public String group() {
+    return group;
+  }
+
+  /** Returns the key for sorting and paging. */
+  public String place() {
+    return pattern + "/" + group;
+  }
+
+  /** Returns how many dead letters are pending. */
+  public long letters() {
+    return letters;
+  }
+
+  /** Returns how many of them a group that reads dead letters has acknowledged. */
+  public long acknowledged() {
+    return acknowledged;
+  }
+
+  /** Returns from how many topics they are. */
+  public int topics() {
+    return topics;
+  }
+
+  /** Returns the dead-letter topic that has the most; empty if none is pending. */
+  public Optional<Source> largest() {
+    return Optional.ofNullable(largest);
+  }
+
+  /** Returns a few dead-letter topics to read: those with the oldest messages, the oldest first. */
+  public List<Source> sample() {
+    return sample.stream().map(Aged::source).toList();
+  }
+}
