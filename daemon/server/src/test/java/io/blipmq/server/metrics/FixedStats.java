@@ -84,7 +84,9 @@ final class FixedStats {
   }
 
   private Stream<SubscriptionStats> named() {
-    return topics.stream().flatMap(topic -> topic.subscriptions().stream()).filter(one -> !one.name().startsWith("#"));
+    return topics.stream()
+        .flatMap(topic -> topic.subscriptions().stream())
+        .filter(one -> !one.name().startsWith("#"));
   }
 
   Figures figures() {

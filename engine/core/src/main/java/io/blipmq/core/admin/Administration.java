@@ -561,6 +561,7 @@ public final class Administration
   /** Returns a bound that spares a group's later dead letters; see {@link GroupDeadLetters}. */
   public long nextDeadLetter(String pattern, String group) {
     caller.checkManage();
+    caller.checkGroup(group);
     LogThread.checkMayWait();
     return GroupDeadLetters.nextBound(registry, pattern, group);
   }
@@ -609,6 +610,7 @@ public final class Administration
   private GroupDeadLetters letters(
       String pattern, String group, DeadLetterSelection selection, long upTo) {
     caller.checkManage();
+    caller.checkGroup(group);
     LogThread.checkMayWait();
     return new GroupDeadLetters(registry, pattern, group, selection, upTo);
   }

@@ -168,7 +168,6 @@ final class DeadLetterQueue {
   long discard(DeadLetterSelection selection, ReentrantLock lock) {
     long[] count = {0};
     deal(
-        selection,
         lock,
         (group, end) -> {
           if (isAll(selection)) {
@@ -221,7 +220,7 @@ final class DeadLetterQueue {
         };
     pending.hold(partition);
     try {
-      deal(selection, lock, (own, end) -> each(selection, end, own, resend));
+      deal(lock, (own, end) -> each(selection, end, own, resend));
     } finally {
       if (anyOutdated[0] && scans) {
         ClientAdministration.rescan(registry, topic);
@@ -262,7 +261,7 @@ final class DeadLetterQueue {
    * Runs one resend or discard at a time, so that no dead letter is resent twice. It attaches a
    * consumer, which makes the journal keep the dead letters until the work is done.
    */
-  private void deal(DeadLetterSelection selection, ReentrantLock lock, Work work) {
+  private void deal(ReentrantLock lock, Work work) {
     lock.lock();
     try {
       long end = end();
