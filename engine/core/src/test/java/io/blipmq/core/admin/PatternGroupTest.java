@@ -19,6 +19,8 @@ import io.blipmq.core.explain.Finding;
 import io.blipmq.core.registry.PendingDeadLetters.Count;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +53,19 @@ class PatternGroupTest {
       engine.settle();
     }
     reader.close();
+  }
+
+  /** Runs a call that waits for the log, which answers on this thread. */
+  private long waiting(Supplier<Long> call) {
+    CompletableFuture<Long> done = CompletableFuture.supplyAsync(call);
+    while (!done.isDone() && !Thread.currentThread().isInterrupted()) {
+      engine.settle();
+      Thread.onSpinWait();
+    }
+    if (done.isCompletedExceptionally() && done.exceptionNow() instanceof BlipException refused) {
+      throw refused;
+    }
+    return done.resultNow();
   }
 
   private List<Finding> findings(String code) {
@@ -128,11 +143,11 @@ class PatternGroupTest {
     reader.ackAll(reader.poll());
     assertThat(engine.broker.pendingDeadLetters()).contains(new Count(ORDERS, "g", 5)).hasSize(3);
 
-    assertThat(admin().resendDeadLetters(ORDERS, "g")).isEqualTo(5);
+    assertThat(waiting(() -> admin().resendDeadLetters(ORDERS, "g"))).isEqualTo(5);
 
     assertThat(reader.texts())
         .containsExactlyInAnyOrder("orders", "orders/1", "orders/1/lines", "orders/gone", tooLong);
-    assertThat(admin().resendDeadLetters(ORDERS, "g")).isZero();
+    assertThat(waiting(() -> admin().resendDeadLetters(ORDERS, "g"))).isZero();
     assertThat(admin().deadLetters("", 10)).hasSize(2);
     assertThat(admin().namedTotals().map(SubscriptionStats::name))
         .containsExactly("g", "other", "g");
@@ -144,7 +159,7 @@ class PatternGroupTest {
     DeadLetterSelection some = ALL.withFilter("key ^= 'orders/1'");
 
     assertThat(admin().countDeadLetters(ORDERS, "g", some)).isEqualTo(3);
-    assertThat(admin().discardDeadLetters(ORDERS, "g", some)).isEqualTo(3);
+    assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", some))).isEqualTo(3);
     assertThat(admin().countDeadLetters(ORDERS, "g", ALL)).isEqualTo(9);
     assertThatThrownBy(
             () -> admin().discardDeadLetters(ORDERS, "g", DeadLetterSelection.of(List.of(0L))))
@@ -164,7 +179,7 @@ class PatternGroupTest {
     engine = engine.restart();
 
     assertThat(admin().previewResend(ORDERS, "g", ALL, bound)).isEqualTo(3);
-    assertThat(admin().discardDeadLetters(ORDERS, "g", ALL, bound)).isEqualTo(3);
+    assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", ALL, bound))).isEqualTo(3);
     assertThat(admin().countDeadLetters(ORDERS, "g", ALL)).isEqualTo(3);
   }
 
@@ -174,9 +189,9 @@ class PatternGroupTest {
     admin().deleteGroup(ORDERS, "g");
     engine.reader("orders/0", GROUP);
 
-    assertThatThrownBy(() -> admin().resendDeadLetters(ORDERS, "g"))
+    assertThatThrownBy(() -> waiting(() -> admin().resendDeadLetters(ORDERS, "g")))
         .isInstanceOf(BlipException.SubscriptionNotFound.class);
-    assertThat(admin().discardDeadLetters(ORDERS, "g", ALL)).isEqualTo(3);
+    assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", ALL))).isEqualTo(3);
   }
 
   @Test
@@ -186,7 +201,7 @@ class PatternGroupTest {
     reject(ORDERS, GROUP, orders(4));
     engine.publish("orders/1", "fills the topic");
 
-    assertThatThrownBy(() -> admin().resendDeadLetters(ORDERS, "g"))
+    assertThatThrownBy(() -> waiting(() -> admin().resendDeadLetters(ORDERS, "g")))
         .isInstanceOf(BlipException.QueueFull.class)
         .hasMessageContaining("stopped after 1 dead letter, and 3 are still pending");
   }
