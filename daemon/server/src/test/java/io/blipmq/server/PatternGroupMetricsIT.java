@@ -66,13 +66,14 @@ final class PatternGroupMetricsIT {
       String letters = "blipmq_subscription_dead_letters";
       String lagLabels = "{topic=\"orders/#\",pattern=\"orders/#\",subscription=\"shipping\"} ";
       await()
-          .untilAsserted(() -> assertThat(series(port, lag)).containsExactly(lag + lagLabels + 7));
+          .untilAsserted(
+              () -> assertThat(series(port, lag)).containsExactly(lag + lagLabels + 7.0));
       assertThat(series(port, letters))
           .containsExactly(letters + "{topic=\"orders/#\",subscription=\"shipping\"} 5");
 
       sample.http.call(200, "POST", ORDERS + "/groups/shipping/resend", "");
 
-      assertThat(series(port, lag)).containsExactly(lag + lagLabels + 12);
+      assertThat(series(port, lag)).containsExactly(lag + lagLabels + 12.0);
     }
   }
 }

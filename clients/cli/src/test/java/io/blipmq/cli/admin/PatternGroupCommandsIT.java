@@ -69,7 +69,7 @@ final class PatternGroupCommandsIT {
     assertThat(preview).contains("\"count\":3");
     String upTo = preview.replaceFirst("(?s).*\"up_to\":(\\d+).*", "$1");
 
-    assertThat(onGroup("dead-letters resend --up-to " + upTo)).startsWith("3 dead letters");
+    assertThat(onGroup("dead-letters resend --json --up-to " + upTo)).contains("\"count\":3");
     assertThat(lag()).isEqualTo(5);
   }
 

@@ -106,6 +106,7 @@ class PatternGroupTest {
     engine.advance(Duration.ofSeconds(1));
     reject(ORDERS, GROUP, orders(258));
     engine = engine.restart();
+    engine.advance(Duration.ofSeconds(5));
 
     assertThat(engine.broker.pendingDeadLetters()).containsExactly(new Count(ORDERS, "g", 259));
     assertThat(findings("dead-letters"))
