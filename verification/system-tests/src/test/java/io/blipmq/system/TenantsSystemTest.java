@@ -53,7 +53,7 @@ final class TenantsSystemTest {
         .isTrue();
     try (IdentityProvider provider = new IdentityProvider(folder);
         Browser browser = Browser.open(folder);
-        RunningCluster cluster = new RunningCluster(folder, 3)) {
+        RunningCluster cluster = new RunningCluster(folder, 3).withSteadyLeader()) {
       provider.start();
       for (String name : cluster.names()) {
         cluster

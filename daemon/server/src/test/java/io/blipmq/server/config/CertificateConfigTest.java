@@ -97,6 +97,18 @@ final class CertificateConfigTest {
   }
 
   @Test
+  void aNameUsesOnlyItsOwnGroups() throws Exception {
+    assertThat(of(load(LOGIN + RULES), "d1").limitsGroups()).isFalse();
+
+    ServerConfig config = load(LOGIN + RULES + "groups = ['%u-*']");
+    assertThat(of(config, "d1").mayUseGroup("d1-work")).isTrue();
+    assertThat(of(config, "d1").mayUseGroup("d2-work")).isFalse();
+    assertThat(of(config, "*").groups()).isEmpty();
+    assertThatThrownBy(() -> load(LOGIN + RULES + "groups = ['%u*']"))
+        .hasMessageContaining("auth.certificate.groups: expected a list of groups");
+  }
+
+  @Test
   void aNameGetsNoRulesOfAPasswordUserAndNeverManages() throws Exception {
     String user =
         "[[auth.user]]\nname = 'anna'\npublish = ['#']\npassword_hash = '%s'\n"
