@@ -9,6 +9,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
@@ -104,7 +105,8 @@ final class RemoteGroupPermissionsIT {
         () -> admin.groupSettings("jobs", "globex-1"),
         () -> admin.alterGroup("jobs", "globex-1", GroupSettings.defaults()),
         () -> lead.admin().pause("jobs", "globex-1"),
-        () -> lead.topics().deleteGroup("jobs", "globex-1"));
+        () -> lead.topics().deleteGroup("jobs", "globex-1"),
+        () -> lead.admin().discardDeadLetters("jobs", "globex-1", DeadLetterSelection.all()));
     admin.seek("jobs", "acme-1", new StartPosition.Latest());
   }
 
