@@ -460,10 +460,7 @@ final class ConfigLoader {
               + " do; remove that entry");
     }
     String secret = get(ConfigKeys.AUTH_TOKEN_SECRET);
-    boolean otherLogins =
-        userSources().demandLogin()
-            || hasCertificateLogins()
-            || !get(ConfigKeys.AUTH_JWT).isEmpty();
+    boolean otherLogins = hasUsersOrIssuers() || hasCertificateLogins();
     var keys = new ApiKeys(full, get(AUTH_KEYS), otherLogins, secret);
     if (!secret.isEmpty() && keys.find(secret).isPresent()) {
       problem(ConfigKeys.AUTH_TOKEN_SECRET, "it is also an API key; use another random text");
@@ -520,8 +517,12 @@ final class ConfigLoader {
 
   private boolean demandsKeys() {
     return !get(ALLOWED_API_KEYS).isEmpty()
-        || userSources().demandLogin()
+        || hasUsersOrIssuers()
         || get(AUTH_KEYS).stream().anyMatch(entry -> !entry.anonymous());
+  }
+
+  private boolean hasUsersOrIssuers() {
+    return userSources().demandLogin() || !get(ConfigKeys.AUTH_JWT).isEmpty();
   }
 
   private void checkMemoryLimit() {

@@ -61,6 +61,27 @@ final class JwtConfigTest {
   }
 
   @Test
+  void tokensAloneGuardAPublicAddress() throws Exception {
+    String open = "[server]\nbind_addr = '0.0.0.0'\n[metrics]\nbind_addr = '0.0.0.0'\n";
+    assertThat(load("a.toml", open + TOML).keys().required()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          [cluster]; node = 'a'; nodes = ['a=10.0.0.1:7900', 'b=10.0.0.2:7900'] | would control all messages
+          [server]; listeners = ['jsonlines://127.0.0.1:1001']                  | cannot send an API key
+          """)
+  void tokensAloneLeaveNoPortUnguarded(String settings, String problem) {
+    assertThatExceptionOfType(ConfigException.class)
+        .isThrownBy(() -> load("a.toml", settings.replace(';', '\n') + "\n" + TOML))
+        .satisfies(e -> assertThat(e.problems()).anyMatch(one -> one.contains(problem)));
+  }
+
+  @Test
   void nodesNoticeOtherRules() throws Exception {
     assertThat(load("a.toml", TOML).loginFingerprint())
         .isEqualTo(load("a.toml", TOML + "jwks_file = 'keys.json'").loginFingerprint())
