@@ -144,7 +144,9 @@ record FollowerProtocol(
 
     private boolean hasUnknownKey(ByteBuf first) {
       Matcher key = KEY.matcher(first.toString(StandardCharsets.UTF_8));
-      return key.find() && services.authenticator().authenticate(key.group(1)).isEmpty();
+      return key.find()
+          && !services.isJwt(key.group(1))
+          && services.authenticator().authenticate(key.group(1)).isEmpty();
     }
 
     /** False for an event stream: a browser never reconnects one after a status such as 503. */
