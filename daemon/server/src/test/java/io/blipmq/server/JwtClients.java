@@ -17,8 +17,8 @@ final class JwtClients {
   static RawClient mqtt(int port, String clientId, String token, String will) throws IOException {
     RawClient client = new RawClient(port);
     char flags = (char) (0xC0 | (will.isEmpty() ? 0 : 0x0C));
-    // The session lasts an hour, and the client asks for reason strings.
-    String properties = "\7\21\0\0\16\20\27\1";
+    // The session never expires, as a sample journal needs, and the client asks for reason strings.
+    String properties = "\7\21\377\377\377\377\27\1";
     client.write(
         packet(
             0x10,
@@ -36,6 +36,16 @@ final class JwtClients {
 
   static String subscribe(String filter) {
     return packet(0x82, "\0\1\0" + field(filter) + "\1");
+  }
+
+  /**
+   * Returns a PUBLISH at QoS 0, with a response topic and correlation data unless they are empty.
+   */
+  static String publish(String topic, String replyTo, String correlation, String payload) {
+    String properties =
+        (replyTo.isEmpty() ? "" : "\10" + field(replyTo))
+            + (correlation.isEmpty() ? "" : "\11" + field(correlation));
+    return packet(0x30, field(topic) + (char) properties.length() + properties + payload);
   }
 
   static String packet(int first, String body) {

@@ -41,6 +41,8 @@ final class JwtLoginIT {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final String NEW_SESSION = "\40\0\0";
   private static final String OLD_SESSION = "\40\1\0";
+  private static final List<String> TRY_AGAIN =
+      List.of("HTTP/1.1 503", "-LO", "CONNACK 88", "NACK 503");
   private static final String EVENTS = "/api/v1/events?topics=acme/news&access_token=";
   private static final String UPGRADE =
       """
@@ -99,6 +101,7 @@ final class JwtLoginIT {
         Map.of(
             "server.port", "0",
             "server.shutdown_timeout_ms", "0",
+            "server.hello_timeout_ms", "3600000",
             "metrics.port", "0",
             "wal.directory", folder.resolve("wal").toString(),
             "auth.jwt", table() + more));
@@ -227,9 +230,17 @@ final class JwtLoginIT {
 
   @Test
   void everyProtocolWaitsForANewSigningKey() throws Exception {
-    provider.rotate();
-    provider.hold();
-    assertThat(logInEverywhere(token("anna", HOUR), provider::release))
+    List<String> answers;
+    long beganNanos;
+    // A login may give up after its patience, so an attempt on a stalled machine shows nothing.
+    do {
+      provider.rotate();
+      provider.hold();
+      beganNanos = System.nanoTime();
+      answers = logInEverywhere(token("anna", HOUR), provider::release);
+    } while (System.nanoTime() - beganNanos >= TokenProvider.PATIENCE.toNanos()
+        && answers.stream().anyMatch(TRY_AGAIN::contains));
+    assertThat(answers)
         .containsExactly("HTTP/1.1 200", "HTTP/1.1 200", "HTTP/1.1 101", "+OK", "CONNACK 0", "ACK");
   }
 

@@ -33,6 +33,9 @@ import javax.net.ssl.SSLContext;
 public final class TokenProvider implements AutoCloseable {
   public static final String AUDIENCE = "blipmq";
 
+  /** How long a broker lets a login wait for the keys. */
+  public static final Duration PATIENCE = SigningKeys.Timing.DEFAULT.patience();
+
   private record SigningKey(String id, KeyPair pair) {}
 
   private final HttpServer server;
