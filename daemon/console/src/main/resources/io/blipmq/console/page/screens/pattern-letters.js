@@ -6,7 +6,7 @@ import { topicAddress } from '../group-table.js';
 import { Listing } from '../listing.js';
 import { figureColumns, lettersAddress } from './dead-letters.js';
 
-/** @param {import('../app.js').app} app @param {string} pattern @param {string} group */
+/** @param {typeof import('../app.js').app} app @param {string} pattern @param {string} group */
 export function patternLetters(app, pattern, group) {
   const list = new Listing(app, {
     path: '/dead-letters',
