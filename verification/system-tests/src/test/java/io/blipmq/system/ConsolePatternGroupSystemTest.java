@@ -31,7 +31,8 @@ final class ConsolePatternGroupSystemTest {
       browser.look(1280, 800, false);
       ConsoleWindow window = ConsoleWindow.open(browser, daemon.port());
 
-      assertThat(window.go("dead-letters").see("crates/#").shows("crates/1")).isFalse();
+      window.go("dead-letters").see("rejected 3").see("crates/#");
+      assertThat(window.shows("crates/1")).isFalse();
       window.go("?findings=all").see("3 dead letters are in 3 topics").press("Read them");
       window.see("crates/1").see("3 topics").checkAccess();
       window.press("Resend all").see("3 messages").press("Resend").see("3 messages resent");
