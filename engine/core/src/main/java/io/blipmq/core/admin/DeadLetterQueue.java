@@ -68,19 +68,20 @@ final class DeadLetterQueue {
   }
 
   /** Returns only the dead letters before a time, in milliseconds since 1970. */
-  DeadLetterQueue receivedBefore(long millis) {
-    long[] end = {partition.visible()};
-    MessageScan.Visitor findLater =
+  DeadLetterQueue storedBefore(long millis) {
+    long visible = partition.visible();
+    long[] end = {0};
+    MessageScan.Visitor passEarlier =
         (offset, letter) -> {
-          boolean earlier = letter.receivedMillis() < millis;
-          end[0] = earlier ? end[0] : offset;
+          boolean earlier = letter.visibleMillis() < millis;
+          end[0] = earlier ? offset + 1 : end[0];
           return earlier;
         };
     // Usually even the last one is earlier, and the others need not be read.
-    long last = Math.max(0, end[0] - 1);
-    var ignored = MessageScan.run(partition, last, end[0], findLater);
-    if (end[0] == last) {
-      ignored = MessageScan.run(partition, pending.first(partition), last, findLater);
+    long last = Math.max(0, visible - 1);
+    var ignored = MessageScan.run(partition, last, visible, passEarlier);
+    if (end[0] < visible) {
+      ignored = MessageScan.run(partition, pending.first(partition), last, passEarlier);
     }
     return before(end[0]);
   }

@@ -2,12 +2,17 @@ package io.blipmq.core.admin;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.Durability;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.delivery.MessageFilter;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.DeadLetterTopics.Source;
+import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -75,16 +80,31 @@ final class GroupDeadLetters {
 
   /** Returns the bound that spares the dead letters that are yet to come. */
   static long nextBound(Registry registry, String pattern, String group) {
-    return TopicName.isPattern(pattern)
-        ? registry.services().millis() + 1
-        : ofTopic(registry, pattern, group).letters().visible();
+    if (!TopicName.isPattern(pattern)) {
+      return ofTopic(registry, pattern, group).letters().visible();
+    }
+    long bound = registry.services().millis() + 1;
+    // A preview must see all that the bound covers: this millisecond, and what is being stored.
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+    registry.services().log().ifPresent(GroupDeadLetters::awaitAppends);
+    return bound;
+  }
+
+  private static void awaitAppends(MessageLog log) {
+    RecordedFuture stored = new RecordedFuture();
+    log.append(MessageLog.BARRIER, Durability.MEMORY, stored);
+    try {
+      stored.await();
+    } catch (BlipException.StorageFull | BlipException.StorageFailed e) {
+      // Such a log stores no dead letters either, and a discard may be the way to make room.
+    }
   }
 
   private Stream<DeadLetterQueue> queues() {
     return sources.stream()
         .filter(one -> !one.letters().topic().deleted())
         .map(one -> new DeadLetterQueue(registry, one))
-        .map(one -> isPattern && bound != ALL ? one.receivedBefore(bound) : one.before(bound));
+        .map(one -> isPattern && bound != ALL ? one.storedBefore(bound) : one.before(bound));
   }
 
   long count() {

@@ -13,12 +13,15 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.Engine;
+import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.PendingDeadLetters.Count;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -174,7 +177,7 @@ class PatternGroupTest {
   void theBoundOfAPreviewSparesLaterDeadLettersOfOlderMessages() {
     reject(ORDERS, GROUP, orders(3));
     engine.publish("orders/1", "published before the preview");
-    long bound = admin().nextDeadLetter(ORDERS, "g");
+    long bound = waiting(() -> admin().nextDeadLetter(ORDERS, "g"));
     engine.advance(Duration.ofSeconds(1));
     reject(ORDERS, GROUP, "orders/1", "orders/new");
     engine = engine.restart();
@@ -182,6 +185,59 @@ class PatternGroupTest {
     assertThat(admin().previewResend(ORDERS, "g", ALL, bound)).isEqualTo(3);
     assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", ALL, bound))).isEqualTo(3);
     assertThat(admin().countDeadLetters(ORDERS, "g", ALL)).isEqualTo(3);
+  }
+
+  @Test
+  void aPreviewCountsADeadLetterThatIsBeingStored() {
+    reject(ORDERS, GROUP, "orders/1");
+    Engine.Reader reader = engine.reader(ORDERS, GROUP);
+    engine.publish("orders/1", "being stored");
+    Engine.Got got = reader.poll().getFirst();
+    engine.settle();
+    reader.consumer.settle(got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
+    // The log is slow: it answers only once somebody asks it to.
+    MemoryLog log = Objects.requireNonNull(engine.log);
+    log.aroundAppend((record, append) -> {
+      append.run();
+      if (record.equals(MessageLog.BARRIER)) {
+        log.settle();
+      }
+    });
+
+    long bound = admin().nextDeadLetter(ORDERS, "g");
+    long shown = admin().countDeadLetters(ORDERS, "g", ALL, bound);
+    log.aroundAppend((_, append) -> append.run());
+    engine.settle();
+
+    assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", ALL, bound))).isEqualTo(shown);
+  }
+
+  @Test
+  void aPreviewWorksWhileTheLogRefusesEverything() {
+    reject(ORDERS, GROUP, orders(3));
+    Objects.requireNonNull(engine.log).failWith(new BlipException.StorageFull("full"));
+
+    long bound = waiting(() -> admin().nextDeadLetter(ORDERS, "g"));
+
+    assertThat(admin().countDeadLetters(ORDERS, "g", ALL, bound)).isEqualTo(3);
+  }
+
+  @Test
+  void theBoundHoldsIfTheLastDeadLetterCannotBeRead() {
+    reject(ORDERS, GROUP, "orders/1");
+    long bound = waiting(() -> admin().nextDeadLetter(ORDERS, "g"));
+    engine.advance(Duration.ofSeconds(1));
+    reject(ORDERS, GROUP, "orders/1");
+    reject(ORDERS, GROUP, "orders/1");
+    engine.checkpoint().begin(true);
+    while (engine.checkpoint().isUnderWay()) {
+      engine.advance(Duration.ofMillis(10));
+    }
+    MemoryLog log = Objects.requireNonNull(engine.log).crashAfterCheckpoint();
+    engine = Engine.on(engine.config, log, engine.time);
+    log.damage(2);
+
+    assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", ALL, bound))).isOne();
   }
 
   @Test
