@@ -39,6 +39,13 @@ final class ConsolePatternGroupSystemTest {
       window.go("groups/crates%2F%23/packers").see("Lag\n3").see("Topics\n3");
       window.go("groups?pattern=crates%2F%23&group=packers").see("crates/2");
 
+      // A move beyond the end skips only what its preview has shown.
+      window.go("groups/crates%2F%23/packers").press("Move …").press("To an offset");
+      window.fill("Offset", "9").see("3 messages will be skipped");
+      broker.topic("crates/0").publish("pears");
+      window.press("Move").see("packers has been moved");
+      assertThat(broker.admin().groupStats("crates/#", "packers").lag()).isOne();
+
       assertThat(browser.complaints()).isEmpty();
     }
   }

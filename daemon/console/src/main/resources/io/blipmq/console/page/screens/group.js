@@ -295,8 +295,9 @@ function seek(app, path, name, onPattern) {
           @input=${(/** @type {any} */ e) => { value = e.target.value; preview(); }}></label>` : ''}
       <p class="notice" role="status">${failure || (plan ? outcome(plan) : 'A preview of the result appears here.')}</p>`,
     submit: async () => {
-      // A pattern's positions are refused once it has one more topic. Only the end moves after a preview.
-      await api.change('POST', `${path}/seek`, onPattern && to !== 'latest' ? { from: from() } : { positions: plan.positions });
+      // A pattern's positions are refused once it has one more topic. A place in the past needs none: it skips no new message.
+      const past = to === 'earliest' || (to === 'time' && new Date(value).getTime() <= Date.now());
+      await api.change('POST', `${path}/seek`, onPattern && past ? { from: from() } : { positions: plan.positions });
       app.say(`${name} has been moved.`);
     },
   });
