@@ -8,6 +8,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
@@ -16,6 +17,7 @@ import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,7 +88,10 @@ final class WaitingIT {
         BlipMQ client = broker.connect()) {
       var options =
           grouped ? SubscribeOptions.group("g").withMaxRetries(0) : SubscribeOptions.unnamed();
-      Consumer commands = client.subscribe("commands", options.withPrefetch(2));
+      List<Gap> gaps = new CopyOnWriteArrayList<>();
+      Consumer commands =
+          client.subscribe(
+              "commands", (grouped ? options : options.withGapListener(gaps::add)).withPrefetch(2));
       Duration ttl = Duration.ofMillis(300);
       await()
           .atMost(LONG)
@@ -99,6 +104,7 @@ final class WaitingIT {
       await().until(() -> System.nanoTime() - beganNanos > 2 * ttl.toNanos());
 
       assertThat(commands.receive(LONG).orElseThrow().text()).isEqualTo("fresh");
+      assertThat(gaps.isEmpty()).as("whether no gap was reported").isEqualTo(grouped);
       assertThat(client.admin().deadLetters("", 10)).isEmpty();
     }
   }

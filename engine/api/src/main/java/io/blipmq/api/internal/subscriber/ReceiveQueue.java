@@ -74,6 +74,7 @@ public abstract class ReceiveQueue {
 
   private final @Nullable RetainedOrder order;
   private final GapReporter reporter;
+  private final boolean grouped;
   private final MissingAckCheck ackCheck;
   private final long limit;
   private final CompletableFuture<Void> retainedTaken = new CompletableFuture<>();
@@ -94,6 +95,7 @@ public abstract class ReceiveQueue {
 
   protected ReceiveQueue(String pattern, SubscribeOptions options) {
     this.reporter = new GapReporter(pattern, options);
+    this.grouped = options.group().isPresent();
     this.ackCheck = new MissingAckCheck(pattern, options);
     this.limit = options.limit();
     this.forgoesBacklog =
@@ -289,6 +291,10 @@ public abstract class ReceiveQueue {
   private boolean admit(Delivery delivery) {
     if (hasExpired(delivery)) {
       deferred.add(() -> ack(delivery));
+      if (!grouped) {
+        gaps.addFirst(Gap.certain("their time to live ended"));
+        buffer.addFirst(GAP);
+      }
       return false;
     }
     if (order == null || order.admit(delivery)) {
