@@ -15,8 +15,13 @@ final class JwtClients {
    * @param will the topic of a will without a delay; empty for none
    */
   static RawClient mqtt(int port, String clientId, String token, String will) throws IOException {
+    return mqtt(port, clientId, token, will, false);
+  }
+
+  static RawClient mqtt(int port, String clientId, String token, String will, boolean cleanStart)
+      throws IOException {
     RawClient client = new RawClient(port);
-    char flags = (char) (0xC0 | (will.isEmpty() ? 0 : 0x0C));
+    char flags = (char) (0xC0 | (cleanStart ? 2 : 0) | (will.isEmpty() ? 0 : 0x0C));
     // The session never expires, as a sample journal needs, and the client asks for reason strings.
     String properties = "\7\21\377\377\377\377\27\1";
     client.write(

@@ -199,6 +199,34 @@ final class JwtLoginIT {
         .isEqualTo("topic [token] and eyJub3QiOiJhIHRva2VuIn0");
   }
 
+  @Test
+  void aRefusalToPublishNamesTheMissingClaim() throws Exception {
+    restart(";subscribe=news");
+    awaitKeys();
+    var client = http(provider.token("anna", HOUR, ""));
+    for (String path : List.of("messages", "topics/acme%2Fnews/messages")) {
+      assertThat(client.call(403, "POST", path, "x").get("detail").asString())
+          .endsWith("missing or unusable: tenant")
+          .doesNotContain("API key");
+    }
+  }
+
+  @Test
+  void expiredTokensAreNotTakenForGuessedKeys() throws Exception {
+    restart(";watch");
+    var expired = http(token("anna", HOUR.negated()));
+    for (int i = 0; i < 20; i++) {
+      expired.call(401, "GET", "topics", "");
+    }
+    var operator = http(token("anna", HOUR));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() ->
+            assertThat(operator.get("explain").toString())
+                .contains("the token has expired")
+                .doesNotContain("wrong-api-keys"));
+  }
+
   /** Sends a login on every protocol before it reads any answer. */
   private List<String> logInEverywhere(String token, Runnable meanwhile) throws Exception {
     RawClient post = connect();
@@ -253,6 +281,9 @@ final class JwtLoginIT {
     assertThat(logInEverywhere(token("anna", HOUR), () -> {}))
         .containsExactly(
             "HTTP/1.1 503", "HTTP/1.1 503", "HTTP/1.1 503", "-LO", "CONNACK 88", "NACK 503");
+    assertThat(http(token("anna", HOUR)).call(503, "GET", "topics", "").toString())
+        .contains("signing key", "Service Unavailable")
+        .doesNotContain("shutting");
     http(known).call(200, "POST", "topics/acme%2Fnews/messages", "x");
     await()
         .untilAsserted(() -> {
@@ -320,7 +351,8 @@ final class JwtLoginIT {
     RawClient poll = kept(RawClient.greeted(server.port()));
     assertThat(poll.auth(renewed).type()).isEqualTo(RawClient.ACK);
     assertThat(poll.auth(token("bert", HOUR)).code()).isEqualTo(409);
-    assertThat(poll.auth(provider.token("anna", HOUR, "")).code()).isEqualTo(409);
+    assertThat(poll.auth(provider.token("anna", HOUR, "'tenant':'other'")).code()).isEqualTo(409);
+    assertThat(poll.auth(provider.token("anna", HOUR, "")).code()).isEqualTo(401);
     assertThat(poll.auth(token("anna", HOUR.negated())).code()).isEqualTo(401);
     assertThat(redis(redis, "AUTH", token("bert", HOUR))).startsWith("-ERR only a token with");
 

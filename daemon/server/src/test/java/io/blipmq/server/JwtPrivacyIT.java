@@ -150,9 +150,41 @@ final class JwtPrivacyIT {
     before.readToEnd();
     service.call(200, "POST", "topics/tenants%2Facme%2Fa/messages", "queued");
 
-    RawClient after = subscribe(token("shop", "anna", "globex"), "tenants/globex/#");
+    String other = token("shop", "anna", "globex");
+    assertThat(refusal(other)).contains("tenants/acme/#", "clean start");
+    RawClient after = JwtClients.mqtt(server.port(), "device", other, "", true);
+    clients.add(after);
+    assertThat(readPacket(after)).startsWith("\40\0\0");
+    after.write(JwtClients.subscribe("tenants/globex/#"));
+    assertThat(readPacket(after)).isEqualTo("\220\0\1\0\1");
     service.call(200, "POST", "topics/tenants%2Facme%2Fa/messages", "new");
     service.call(200, "POST", "topics/tenants%2Fglobex%2Fa/messages", "own");
     assertThat(readPacket(after)).endsWith("own");
+  }
+
+  /** Returns the CONNACK that says "not authorized", after which nothing more may arrive. */
+  private String refusal(String token) throws IOException {
+    try (RawClient client = JwtClients.mqtt(server.port(), "device", token, "")) {
+      String answer = readPacket(client);
+      assertThat(answer).startsWith("\40\0\207");
+      assertThat(readPacket(client)).isEmpty();
+      return answer;
+    }
+  }
+
+  @Test
+  void aTokenWithoutAClaimLeavesTheBacklogForTheNextToken() throws Exception {
+    var service = new ApiClient(server.port(), SERVICE);
+    RawClient before = subscribe(token("shop", "anna", "acme"), "tenants/acme/#");
+    before.write("\340\0");
+    before.readToEnd();
+    service.call(200, "POST", "topics/tenants%2Facme%2Fa/messages", "queued");
+
+    assertThat(refusal(token("shop", "anna", ""))).contains("missing or unusable: tenant");
+    service.call(200, "POST", "topics/tenants%2Facme%2Fa/messages", "meanwhile");
+
+    RawClient after = connect(token("shop", "anna", "acme"));
+    assertThat(readPacket(after)).endsWith("queued");
+    assertThat(readPacket(after)).endsWith("meanwhile");
   }
 }

@@ -24,6 +24,13 @@ public record Access(Principal principal, GatewayStats stats) {
     }
   }
 
+  /** Throws unless the client may publish to some topic. */
+  public void publishAnywhere() {
+    if (principal.permissions().publish().isEmpty()) {
+      throw refused("publish to any topic");
+    }
+  }
+
   /** Throws unless the client may read every topic that the pattern can match. */
   public void subscribe(String pattern) {
     if (subscribes(pattern)) {
@@ -175,6 +182,18 @@ public record Access(Principal principal, GatewayStats stats) {
     }
   }
 
+  /**
+   * Throws if a JWT does not cover a subscription of its session, whose messages would be dropped.
+   * Unlike a key's permissions, those of a token can shrink for a moment and by accident.
+   */
+  public void resumeSubscription(String pattern) {
+    if (principal.isJwt() && !subscribesFiltered(pattern)) {
+      throw refused(
+          "resume its session, which subscribes to " + shown(pattern),
+          "use a token that may read that, or discard the session with a clean start");
+    }
+  }
+
   /** Whether the client may read every topic that a name or pattern matches. */
   public boolean subscribes(String pattern) {
     return principal.permissions().maySubscribe(pattern);
@@ -233,6 +252,7 @@ public record Access(Principal principal, GatewayStats stats) {
   private BlipException refused(String what, String remedy) {
     stats.countNotPermitted();
     String client = (principal.holdsToken() ? "a token of " : "") + principal.name();
-    return new BlipException.NotPermitted(client + " may not " + what + "; " + remedy);
+    return new BlipException.NotPermitted(
+        client + " may not " + what + "; " + remedy + principal.claimsHint());
   }
 }

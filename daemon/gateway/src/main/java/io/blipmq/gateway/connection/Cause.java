@@ -54,7 +54,7 @@ public enum Cause {
   BAD_LOGIN(
       Concern.HIGH,
       "their login is missing or wrong",
-      "Give the client a valid API key, or a user name and password."),
+      "Give the client a valid API key or token, or a user name and password."),
   NOT_PERMITTED(
       Concern.HIGH,
       "permission is missing",

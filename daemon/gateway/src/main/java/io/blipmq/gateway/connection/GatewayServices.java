@@ -104,7 +104,7 @@ public record GatewayServices(
           verified.whenComplete((principal, failure) -> {
             if (failure != null
                 && verified.exceptionNow() instanceof BlipException.Unauthenticated) {
-              stats.countAuthenticationFailure();
+              stats.countRefusedJwt();
             }
           });
     }

@@ -183,6 +183,11 @@ public final class GatewayStats {
     wrongKeys.add();
   }
 
+  /** Counts a failed login that is no sign of a wrong or guessed key. */
+  void countRefusedJwt() {
+    authenticationFailures.increment();
+  }
+
   /** Counts an MQTT publish with a topic alias that its connection does not have. */
   public void countUnknownAlias() {
     unknownAliases.add();

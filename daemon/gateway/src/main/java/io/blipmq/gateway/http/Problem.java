@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -81,7 +82,7 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
   /** Writes the problem as a JSON object. */
   public void write(JsonWriter json) {
     json.beginObject();
-    boolean ours = status.equals(status(code));
+    boolean ours = status.equals(status(code)) && !detail.equals(JwtLogins.KEY_UNAVAILABLE);
     json.name("type")
         .value(ours ? "urn:blipmq:error:" + code.text().replace(' ', '-') : "about:blank");
     json.name("title").value(ours ? code.text() : status.reasonPhrase());

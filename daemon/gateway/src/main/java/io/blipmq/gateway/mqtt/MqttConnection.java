@@ -205,7 +205,7 @@ final class MqttConnection extends StreamConnection {
       return;
     }
     if (existing != null && !Objects.requireNonNull(connect).cleanStart()) {
-      startIfLeading(existing);
+      resumeIfPermitted(existing);
       return;
     }
     if (existing != null) {
@@ -214,6 +214,21 @@ final class MqttConnection extends StreamConnection {
     }
     String clientId = Objects.requireNonNull(connectAdmission).clientId();
     mqttContext.sessions().afterEnd(clientId, executor(), () -> start(null));
+  }
+
+  /** A refusal leaves the session as it is. A group keeps its messages without this check. */
+  private void resumeIfPermitted(Session existing) {
+    try {
+      for (GrantedSubscription granted : existing.subscriptions.all()) {
+        if (!granted.shared() && granted.options().qos() > 0) {
+          access().resumeSubscription(granted.pattern());
+        }
+      }
+    } catch (BlipException.NotPermitted e) {
+      fail(ReasonCode.NOT_AUTHORIZED, e);
+      return;
+    }
+    startIfLeading(existing);
   }
 
   /**

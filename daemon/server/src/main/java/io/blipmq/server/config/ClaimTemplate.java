@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A pattern of topics or groups in which {@code {name}} stands for a claim of a token. */
 public record ClaimTemplate(String text) {
@@ -56,6 +57,15 @@ public record ClaimTemplate(String text) {
   /** Like {@link #topics(Function)}, for groups. */
   public Optional<GroupPattern> groups(Function<String, Optional<String>> claims) {
     return fillIfValid(claims, GroupPattern::filled);
+  }
+
+  /** Returns the names of its claims that are missing or could widen a pattern. */
+  public Stream<String> unusable(Function<String, Optional<String>> claims) {
+    return CLAIM
+        .matcher(text)
+        .results()
+        .map(claim -> claim.group(1))
+        .filter(name -> claims.apply(name).filter(HARMLESS.asMatchPredicate()).isEmpty());
   }
 
   /** Returns a pattern that matches the topics of all possible claims. */

@@ -45,6 +45,11 @@ final class Placeholders {
 
   private static Optional<String> problem(ConfigKey<?> key, String field, String text) {
     boolean topic = TOPICS.contains(field);
+    if (topic && key.path().equals("auth.jwt") && VARIABLE.matcher(text).find()) {
+      return Optional.of(
+          "it contains a variable, which the broker does not expand; write a claim in single"
+              + " braces and without $, like {tenant}");
+    }
     if (VARIABLE.matcher(text).find() || (!topic && BARE_VARIABLE.matcher(text).matches())) {
       return Optional.of(
           "it contains a variable, which the broker does not expand; write the value itself, or"

@@ -123,8 +123,7 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
           }
           throw answered
               ? token.notSignedBy(fresh)
-              : new BlipException.ShuttingDown(
-                  "the token's signing key cannot be fetched from its issuer now; try again");
+              : new BlipException.ShuttingDown(KEY_UNAVAILABLE);
         });
   }
 
@@ -151,13 +150,14 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
                   .distinct()
                   .toList());
     }
+    Permissions granted = claims.permissions(matching);
+    List<String> unusable = claims.unusable(matching);
     var principal =
         new Principal(
-            prefix(issuer) + token.subject(),
-            claims.permissions(matching),
-            true,
-            true,
-            expiresMillis);
+            prefix(issuer) + token.subject(), granted, true, true, expiresMillis, unusable);
+    if (!unusable.isEmpty() && Permissions.NONE.covers(granted)) {
+      throw refused("the token has no permissions" + principal.claimsHint());
+    }
     verified.add(digest, principal, issuer.keys, keys);
     return principal;
   }

@@ -43,6 +43,16 @@ record TokenClaims(Map<String, Object> json) {
         .withGroups(filled(tables, JwtEntry::groups, one -> one.groups(this::value)));
   }
 
+  /** Returns the names of the claims for lack of which a pattern of the tables grants nothing. */
+  List<String> unusable(List<JwtEntry> tables) {
+    return tables.stream()
+        .flatMap(table -> Stream.of(table.publish(), table.subscribe(), table.groups()))
+        .flatMap(List::stream)
+        .flatMap(template -> template.unusable(this::value))
+        .distinct()
+        .toList();
+  }
+
   private static <T> List<T> filled(
       List<JwtEntry> tables,
       Function<JwtEntry, List<ClaimTemplate>> field,

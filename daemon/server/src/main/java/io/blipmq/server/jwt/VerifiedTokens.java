@@ -40,7 +40,10 @@ final class VerifiedTokens {
 
   /** Adds a token that these keys of an issuer have verified. */
   void add(ApiKeys.Digest token, Principal principal, SigningKeys issuer, JWKSet keys) {
-    long chars = (long) principal.name().length() + principal.permissions().toString().length();
+    long chars =
+        (long) principal.name().length()
+            + principal.permissions().toString().length()
+            + principal.claimsHint().length();
     long size = ENTRY_BYTES + BYTES_PER_CHAR * chars;
     synchronized (this) {
       if (bytes + size > MAX_BYTES) {

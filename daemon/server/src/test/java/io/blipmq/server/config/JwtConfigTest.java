@@ -107,6 +107,8 @@ final class JwtConfigTest {
           BASE; require = { roles = [] }                              | require: expected claims
           BASE; requires = { roles = 'admin' }                        | the closest known key is require
           BASE; publish = ['a/{tenant']                               | between { and }
+          BASE; publish = ['a/{{tenant}}']                            | like {tenant}
+          BASE; groups = ['${tenant}-*']                              | like {tenant}
           BASE; subscribe = ['a/{tenant}#']                           | subscribe: "a/{tenant}#"
           BASE; groups = ['{tenant}*']                                | directly after a placeholder
           BASE; [[auth.jwt]]; BASE; jwks_file = 'k'                   | an earlier entry has the same issuer

@@ -304,6 +304,14 @@ final class JwtVerifierTest {
   }
 
   @Test
+  void refusesATokenThatAMissingClaimLeavesWithoutAnyPermission() throws Exception {
+    String rules = "publish = 't/{sub}/{tennant}'\nsubscribe = 't/{tennant}'\ngroups = '{sub}'";
+    String token = provider.sign(HEADER, CLAIMS);
+    refuses(verifier(TABLE + rules), token, "missing or unusable: tennant");
+    assertThat(verifier(TABLE + rules, TABLE + "watch = true").verify(token)).isCompleted();
+  }
+
+  @Test
   void aWillNeedsATableThatStillPermitsItsTopic() throws Exception {
     JwtVerifier verifier = verifier(TABLE + "publish = 'state/of-{https://a.example/id}/#'");
     Permissions anna = verifier.absent("jwt:shop#anna").orElseThrow().permissions();

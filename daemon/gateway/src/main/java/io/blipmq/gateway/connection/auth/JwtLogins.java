@@ -6,6 +6,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** Identifies clients by the JSON Web Tokens of identity providers. Any thread; never blocks. */
 public interface JwtLogins {
+  /** The text of the one error with the code 503 that does not mean a shutdown. */
+  String KEY_UNAVAILABLE =
+      "the token's signing key cannot be fetched from its issuer now; try again";
+
   /** Knows no provider. */
   JwtLogins NONE =
       new JwtLogins() {

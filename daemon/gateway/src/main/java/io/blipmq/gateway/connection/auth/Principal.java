@@ -1,5 +1,7 @@
 package io.blipmq.gateway.connection.auth;
 
+import java.util.List;
+
 /**
  * The identity and permissions of a client.
  *
@@ -7,9 +9,15 @@ package io.blipmq.gateway.connection.auth;
  * @param changes whether it may change anything at all
  * @param payloads whether it sees the payloads of messages that others have published
  * @param expiresMillis when its browser token or JWT expires, since 1970; 0 without one
+ * @param unusableClaims the claims that patterns name, and that its JWT lacks or cannot use
  */
 public record Principal(
-    String name, Permissions permissions, boolean changes, boolean payloads, long expiresMillis) {
+    String name,
+    Permissions permissions,
+    boolean changes,
+    boolean payloads,
+    long expiresMillis,
+    List<String> unusableClaims) {
   /** Any client of a server that requires no key and permits everything. */
   public static final Principal ANYONE = new Principal("anyone", Permissions.ALL);
 
@@ -22,6 +30,19 @@ public record Principal(
 
   public Principal(String name, Permissions permissions, boolean changes, boolean payloads) {
     this(name, permissions, changes, payloads, 0);
+  }
+
+  public Principal(
+      String name, Permissions permissions, boolean changes, boolean payloads, long expiresMillis) {
+    this(name, permissions, changes, payloads, expiresMillis, List.of());
+  }
+
+  /** Returns the end of a refusal's text, which names the unusable claims; empty without any. */
+  public String claimsHint() {
+    return unusableClaims.isEmpty()
+        ? ""
+        : "; claims that [[auth.jwt]] uses are missing or unusable: "
+            + String.join(", ", unusableClaims);
   }
 
   /**
@@ -72,7 +93,7 @@ public record Principal(
 
   /** Returns a copy with other permissions. */
   public Principal with(Permissions other) {
-    return new Principal(name, other, changes, payloads, expiresMillis);
+    return new Principal(name, other, changes, payloads, expiresMillis, unusableClaims);
   }
 
   /** The name of the first unnamed key. Unnamed keys may do everything. */

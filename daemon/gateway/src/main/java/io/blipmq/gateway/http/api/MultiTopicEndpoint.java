@@ -46,12 +46,7 @@ final class MultiTopicEndpoint implements Endpoint {
 
   @Override
   public void handle(Exchange exchange) {
-    if (exchange.access().principal().permissions().publish().isEmpty()) {
-      exchange.services().stats().countNotPermitted();
-      throw new BlipException.NotPermitted(
-          exchange.access().principal().name()
-              + " may not publish to any topic; use an API key with that permission");
-    }
+    exchange.access().publishAnywhere();
     Request request = exchange.request();
     request.query().allow(List.of("ids"));
     MessageRequest.check(request, true);
