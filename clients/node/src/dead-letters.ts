@@ -144,7 +144,11 @@ async function lookUp({ client, pattern, group }: Source): Promise<Map<string, s
 export async function resendLetters(source: Source, letters: Iterable<DeadLetter> | undefined): Promise<number> {
   let count = 0;
   if (letters === undefined) {
-    for (const [topic] of await topicsOf(source)) count += await resend(source, topic, {});
+    const topics = await topicsOf(source).catch((error: unknown) => {
+      if (!(error instanceof Refused && error.code === 403)) throw error;
+      throw new Refused(403, `resending dead letters requires the permission to manage (${error.message})`);
+    });
+    for (const [topic] of topics) count += await resend(source, topic, {});
     return count;
   }
   const places = new Map<string, string[]>();

@@ -23,6 +23,9 @@ interface Group extends Settings {
   /** For each lease: since when it is held and, if it is parked, where its start and end are flagged. */
   leases: Map<string, { since: number; started: Uint8Array | undefined; index: number }>;
   leader?: string | undefined;
+  /** The accepted token stays in use while the newest one is refused. */
+  acceptedKey?: string;
+  refusedKey?: string;
   interval: number;
   settingsRead: number;
   extended: number;
@@ -61,22 +64,24 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
   }
 
   /** The worker cannot pass on a token while it is blocked, so the keeper reads a file itself. */
-  function login(group: Group): Record<string, string> {
+  function keyOf(group: Group): string {
     try {
       const text = group.tokenFile && load('node:fs').readFileSync(group.tokenFile, 'latin1');
       group.key = text?.replace(/[^!-~]/g, '') || group.key;
     } catch {
       // The last token may still be valid.
     }
-    return group.key ? { authorization: Buffer.from(`Bearer ${group.key}`).toString('latin1') } : {};
+    return group.key === group.refusedKey ? (group.acceptedKey ?? group.key) : group.key;
   }
 
   function request(group: Group, target: string, body?: object): Promise<string> {
     const node = new URL(group.leader ?? group.nodes[0] ?? '');
     const path = `${node.pathname.replace(/\/$/, '')}/api/v1${target}`;
     const method = body ? 'POST' : 'GET';
+    const key = keyOf(group);
+    const login = key ? { authorization: Buffer.from(`Bearer ${key}`).toString('latin1') } : {};
     // Like the worker, it avoids the global agent, which can lead to a proxy.
-    const options = { ...group.tls, agent: false, method, path, headers: login(group), timeout: ANSWER_MILLIS };
+    const options = { ...group.tls, agent: false, method, path, headers: login, timeout: ANSWER_MILLIS };
     return new Promise((resolve, reject) => {
       const fail = (error: Error, location?: string) => {
         group.leader = location && URL.canParse(location, node.href) ? new URL(location, node).href : undefined;
@@ -87,6 +92,8 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
       };
       const sent = load(node.protocol === 'https:' ? 'node:https' : 'node:http').request(node, options, (response) => {
         const { statusCode, headers } = response;
+        if (statusCode === 200) group.acceptedKey = key;
+        if (statusCode === 401) group.refusedKey = key;
         let text = '';
         response.on('data', (chunk) => (text += chunk)).on('error', fail);
         response.on('end', () =>

@@ -58,6 +58,7 @@ function millisLeft(token: string): number {
  *
  * A request that finds half of the token's life over starts a call of the source in the background.
  * Only a request without a valid token waits for that call. An idle client does not call the source.
+ * If the broker refuses a new token, the one that it last accepted stays in use until it expires.
  *
  * @internal
  */
@@ -68,6 +69,12 @@ export class Renewal {
   #token: string | undefined;
   #problem = '';
   #expires = Infinity;
+  /** The result of the source's last call. */
+  #given: string | undefined;
+  /** The last new token that the broker has refused. */
+  #refused: string | undefined;
+  #accepted: string | undefined;
+  #acceptedExpires = -Infinity;
   /** When the next call starts, even if the last one has not returned. */
   #due = -Infinity;
   #answered = -Infinity;
@@ -113,18 +120,37 @@ export class Renewal {
     return this.#token;
   }
 
-  accepted(): void {
+  accepted(token: string): void {
     this.#wasAccepted = true;
     this.#refusals = 0;
+    if (token === this.#accepted) return;
+    // A long request can end after its token has been replaced.
+    const isPresent = token === this.#token;
+    const expires = isPresent ? this.#expires : performance.now() + millisLeft(token);
+    if (isPresent) this.#refused = undefined;
+    else if (expires <= this.#acceptedExpires || expires === Infinity) return;
+    this.#accepted = token;
+    this.#acceptedExpires = expires;
   }
 
   /** Notes that the broker has refused a token. Returns Unavailable if the client should wait for another. */
   refused(token: string, refusal: Refused): Refused | Unavailable {
     const isExpired = refusal.message.startsWith(EXPIRED);
+    if (token === this.#accepted) {
+      this.#accepted = undefined;
+      this.#acceptedExpires = -Infinity;
+    }
     if (token === this.#token) {
-      this.#token = undefined;
-      if (!isExpired) this.#refusals++;
-      this.#describe(`the broker refuses what ${this.#name} gives: ${refusal.message}`);
+      if (token === this.#given) this.#describe(`the broker refuses what ${this.#name} gives: ${refusal.message}`);
+      if (performance.now() < this.#acceptedExpires) {
+        if (this.#refused === undefined) process.emitWarning(`${this.#problem}; using the earlier token`, 'BlipWarning');
+        this.#token = this.#accepted;
+        this.#expires = this.#acceptedExpires;
+        this.#refused = token;
+      } else {
+        this.#token = undefined;
+        if (!isExpired) this.#refusals++;
+      }
       if (!this.#isCalling) this.#due = Math.min(this.#due, this.#answered + RETRY_MILLIS);
     }
     return isExpired || (this.#wasAccepted && this.#refusals < MAX_REFUSALS) ? this.#noToken() : refusal;
@@ -167,6 +193,8 @@ export class Renewal {
     this.#answeredCall = call;
     this.#hasWarned = false;
     this.#patience = FIRST_PATIENCE_MILLIS;
+    this.#given = token;
+    if (token === this.#refused && performance.now() < this.#acceptedExpires) return this.#endCall(RETRY_MILLIS);
     this.#token = token;
     this.#expires = performance.now() + left;
     this.#endCall(Math.max(MIN_PAUSE_MILLIS, left / 2));
@@ -184,6 +212,7 @@ export class Renewal {
   }
 
   #warn(problem: string): void {
+    this.#given = undefined;
     this.#describe(problem);
     if (!this.#hasWarned) process.emitWarning(`${this.#problem}; trying again`, 'BlipWarning');
     this.#hasWarned = true;

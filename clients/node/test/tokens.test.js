@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { Client, connect, Queue, Refused, Unavailable } from 'blipmq';
 import { sharedClient } from '../dist/client.js';
+import { Renewal } from '../dist/tokens.js';
 import { Broker, Program } from './support.js';
 
 const ISSUER = 'https://login.example.com';
@@ -126,6 +127,50 @@ test('errors name the cause and never the token', async () => {
   assert.throws(() => new Client({ token: Promise.resolve(valid) }), /pass the function itself/);
 });
 
+/** Moves the clock of renewals forward until the test ends. */
+function skip(context, millis) {
+  const now = performance.now.bind(performance);
+  context.mock.method(performance, 'now', () => now() + millis);
+}
+
+test('a valid token stays in use while its successors are refused', async (context) => {
+  const { address, seen } = await startProxy(context);
+  const [tokenFile, topic, wrong, better] = [join(server.folder, randomUUID()), randomUUID(), token(3600, 'another'), token(7200)];
+  const publishUntil = (used) => until(async () => (await broker.publish(topic, 1)) ?? seen.some((request) => request.token === used));
+  const broker = connect({ address, tokenFile, timeout: PATIENCE });
+  writeFileSync(tokenFile, valid);
+  await publishUntil(valid);
+  writeFileSync(tokenFile, wrong);
+  skip(context, 1_900_000);
+  await publishUntil(wrong);
+  assert.equal(seen.at(-1).token, valid);
+  writeFileSync(tokenFile, better);
+  await publishUntil(better);
+});
+
+test('the expiry of the last token does not hide that the source gives none', async (context) => {
+  let answer = valid;
+  const renewal = new Renewal(() => answer);
+  await renewal.token(PATIENCE);
+  answer = '';
+  skip(context, 3_700_000);
+  await renewal.token(PATIENCE);
+  assert.equal(renewal.refused(valid, new Refused(401, 'the token has expired')).message, 'the token function gives no token');
+});
+
+test('a broker without signing keys is not reported as absent', async (context) => {
+  const broker = http.createServer((_, response) => response.writeHead(503, { 'content-type': 'application/problem+json' }).end('{"detail":"no signing key"}'));
+  await once(broker.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => broker.close().closeAllConnections());
+  const address = `127.0.0.1:${broker.address().port}`;
+  await assert.rejects(new Queue('jobs', { address, timeout: 0 }).enqueue(1), { name: 'Unavailable', message: `${address}: no signing key` });
+});
+
+test('a refused resend names its permission', async () => {
+  const queue = new Queue(`${randomUUID()}/#`, { address: server.address, token: valid });
+  await assert.rejects(queue.resendDeadLetters(), { code: 403, message: /resending dead letters requires the permission to manage/ });
+});
+
 test('only queues with the same source of tokens share a client', () => {
   const sources = [{}, { token: () => 'a' }, { token: () => 'b' }, { token: 'a' }, { tokenFile: 'a' }, { tokenFile: 'b' }];
   assert.equal(new Set([...sources, ...sources].map((options) => sharedClient(options))).size, sources.length);
@@ -162,6 +207,10 @@ for (const source of ['tokenFile: file', "token: () => readFileSync(file, 'utf8'
     writeFileSync(file, valid);
     const earlier = extended();
     await until(() => extended() >= earlier + 2);
+    writeFileSync(file, token(3600, 'another'));
+    const beforeWrong = extended();
+    await until(() => extended() >= beforeWrong + 2);
+    writeFileSync(file, valid);
     writeFileSync(`${file}.end`, '');
     assert.equal(await job.result({ timeout: PATIENCE }), 1);
   });

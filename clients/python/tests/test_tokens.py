@@ -13,11 +13,13 @@ import threading
 import time
 import traceback
 import uuid
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from unittest import mock
 
 import blipmq
 from blipmq import Client, Queue, Refused, Unavailable, _tokens
+from blipmq._client import transport_of
 from http_proxy import HttpProxy
 from support import PATIENCE, Broker, BrokerTest, until
 
@@ -197,6 +199,72 @@ class TokensTest(BrokerTest):
             broker.publish(self.name, 1)
             with self.assertRaisesRegex(Refused, "audience"):
                 until(lambda: broker.publish(self.name, 1))
+
+    def test_a_valid_token_stays_in_use_while_its_successors_are_refused(self) -> None:
+        proxy, got, wrong, better = HttpProxy(self), [], set(), token(7200)
+
+        def fetch() -> str:
+            if not proxy.logins:
+                return self.api_key
+            if refused() > _tokens.MAX_REFUSALS:
+                return better
+            wrong.add(fresh := token(3600 + len(wrong), "another"))
+            return fresh
+
+        def refused() -> int:
+            return len({login.removeprefix("Bearer ") for _, login in list(proxy.logins)} & wrong)
+
+        with (
+            mock.patch.object(_tokens, "RETRY_SECONDS", 0.05),
+            self.assertLogs("blipmq") as logs,
+            blipmq.connect(proxy.address, token=fetch, timeout=PATIENCE) as broker,
+        ):
+            broker.subscribe(self.name, lambda message: got.append(message.data), group="g")
+            # The first token becomes due for renewal, and stays valid.
+            transport_of(Client(proxy.address, token=fetch)).link.renewal._due = 0
+            sent = []
+            while f"Bearer {better}" not in [login for _, login in list(proxy.logins)]:
+                sent.append(len(sent))
+                broker.publish(self.name, sent[-1])
+                until(lambda: len(got) >= len(sent))
+        self.assertEqual(got, sent)
+        self.assertEqual(sum("audience" in line for line in logs.output), 1)
+
+    def test_the_expiry_of_the_last_token_does_not_hide_that_the_source_gives_none(self) -> None:
+        self.file.write_text(stale := token(-60))
+        renewal = _tokens.Renewal(_tokens.TokenSource(None, str(self.file)))
+        self.assertEqual(renewal.token(PATIENCE), stale)
+        self.file.write_text("")
+        renewal._due = 0
+        with self.assertLogs("blipmq") as logs:
+            until(lambda: renewal.latest() and logs.output)
+        self.assertTrue(renewal.outlasts(stale, _tokens.EXPIRED))
+        self.assertEqual(renewal.problem, f"the token file {self.file} gives no token")
+
+    def test_a_broker_without_signing_keys_is_not_reported_as_absent(self) -> None:
+        answers = itertools.count()
+
+        class Handler(BaseHTTPRequestHandler):
+            """Answers once, and then closes each connection."""
+
+            def do_POST(self) -> None:
+                self.rfile.read(int(self.headers["Content-Length"]))
+                if next(answers) == 0:
+                    head = b"HTTP/1.0 503 \r\nContent-Type: application/problem+json\r\n\r\n"
+                    self.wfile.write(head + b'{"detail":"no signing key"}')
+
+        with HTTPServer(("127.0.0.1", 0), Handler) as server:
+            threading.Thread(target=server.serve_forever).start()
+            try:
+                with self.assertRaisesRegex(Unavailable, "no signing key") as failure:
+                    blipmq.connect(f"127.0.0.1:{server.server_port}", timeout=0).publish(self.name, 1)
+            finally:
+                server.shutdown()
+        self.assertNotIn("start it", str(failure.exception))
+
+    def test_a_refused_resend_names_its_permission(self) -> None:
+        with self.assertRaisesRegex(Refused, "resending dead letters requires the permission to manage"):
+            Queue(f"{self.name}/#", self.client).resend_dead_letters()
 
     def test_the_keeper_extends_with_a_renewed_token(self):
         for variable in ("BLIPMQ_TOKEN_FILE", "SOURCE"):

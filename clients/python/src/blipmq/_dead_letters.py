@@ -82,7 +82,13 @@ class DeadLetters:
 
     def resend(self, letters: Iterable[DeadLetter] | None) -> int:
         if letters is None:
-            return sum(_resend(self.client, topic, self.group, {}) for topic, _ in self._topics())
+            try:
+                topics = self._topics()
+            except Refused as refusal:
+                if refusal.code == 403:
+                    refusal.detail = f"resending dead letters requires the permission to manage ({refusal.detail})"
+                raise
+            return sum(_resend(self.client, topic, self.group, {}) for topic, _ in topics)
         places: dict[str, list[str]] = {}
         for letter in letters:
             if not isinstance(letter, DeadLetter) or not _matches(self.pattern, letter.topic):

@@ -125,6 +125,7 @@ class Renewal:
 
     A request that finds half of the token's life over starts a call of the source in the background.
     Only a request without a valid token waits for that call. An idle client does not call the source.
+    If the broker refuses a new token, the one that it last accepted stays in use until it expires.
     """
 
     def __init__(self, source: TokenSource) -> None:
@@ -133,6 +134,11 @@ class Renewal:
         self._changed = threading.Condition()
         self._token: str | None = None
         self._expires = math.inf
+        # The result of the source's last call, and the last new token that the broker has refused.
+        self._given: str | None = None
+        self._refused: str | None = None
+        self._accepted: str | None = None
+        self._accepted_expires = -math.inf
         # When the next call starts, even if the last one has not returned.
         self._due = self._answered = -math.inf
         self._calls = self._answered_call = self._refusals = 0
@@ -161,17 +167,32 @@ class Renewal:
             raise Unavailable(self.problem)
         return token
 
-    def accepted(self) -> None:
+    def accepted(self, token: str) -> None:
         self._was_accepted, self._refusals = True, 0
+        if token != self._accepted:
+            with self._changed:
+                if token == self._token:
+                    self._accepted, self._accepted_expires, self._refused = token, self._expires, None
+                # A long request can end after its token has been replaced.
+                elif self._accepted_expires < (expires := time.monotonic() + _seconds_left(token)) < math.inf:
+                    self._accepted, self._accepted_expires = token, expires
 
     def outlasts(self, token: str, detail: str) -> bool:
         """Notes that the broker has refused a token, and returns whether to wait for another."""
         is_expired = detail.startswith(EXPIRED)
         with self._changed:
+            if token == self._accepted:
+                self._accepted, self._accepted_expires = None, -math.inf
             if token == self._token:
-                self._token = None
-                self._refusals += not is_expired
-                self.problem = f"the broker refuses what {self._source} gives: {detail}"
+                if token == self._given:
+                    self.problem = f"the broker refuses what {self._source} gives: {detail}"
+                if time.monotonic() < self._accepted_expires:
+                    if self._refused is None:
+                        log.warning("%s; using the earlier token", self.problem)
+                    self._token, self._expires, self._refused = self._accepted, self._accepted_expires, token
+                else:
+                    self._token = None
+                    self._refusals += not is_expired
                 if not self._is_calling:
                     self._due = min(self._due, self._answered + RETRY_SECONDS)
             return is_expired or (self._was_accepted and self._refusals < MAX_REFUSALS)
@@ -198,8 +219,12 @@ class Renewal:
             # A late answer counts too, unless a later call has given a token.
             if call > self._answered_call:
                 self._answered_call, self._has_warned, self._patience = call, False, FIRST_PATIENCE_SECONDS
-                self._token, self._expires = token, time.monotonic() + left
-                self._end_call(max(MIN_PAUSE_SECONDS, left / 2))
+                self._given = token
+                if token == self._refused and time.monotonic() < self._accepted_expires:
+                    self._end_call(RETRY_SECONDS)
+                else:
+                    self._token, self._expires = token, time.monotonic() + left
+                    self._end_call(max(MIN_PAUSE_SECONDS, left / 2))
 
     def _end_call(self, pause: float) -> None:
         self._is_calling, self._answered = False, time.monotonic()
@@ -207,7 +232,7 @@ class Renewal:
         self._changed.notify_all()
 
     def _note(self, problem: str) -> None:
-        self.problem = problem
+        self.problem, self._given = problem, None
         if not self._has_warned:
             self._has_warned = True
             log.warning("%s; trying again", problem)

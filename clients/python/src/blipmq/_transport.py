@@ -190,12 +190,12 @@ class Transport:
             link.is_failing = True
             raise
 
-    def accepted(self) -> None:
-        """Notes a successful response."""
+    def accepted(self, key: str) -> None:
+        """Notes a successful response to a request with that key."""
         link = self.link
-        link.is_failing = False
+        link.is_failing, link.turned_away = False, None
         if link.renewal:
-            link.renewal.accepted()
+            link.renewal.accepted(key)
 
     async def in_thread(self, call: Callable[[], T], timeout: float, pool: Pool | None = None) -> T:
         """Runs a blocking call outside the event loop, and outside the application's own thread pool."""
@@ -267,7 +267,11 @@ class Transport:
         except BaseException as error:
             connection.close()
             if isinstance(error, NETWORK_ERRORS):
-                raise self.unavailable(node, error) from None
+                silence, earlier = self.unavailable(node, error), self.link.turned_away
+                # The node has taken the request, so it runs, and its last answer says more than its silence.
+                if earlier and earlier[0] == node:
+                    silence = Unavailable(f"{node}: {earlier[1]} (then no answer: {error})")
+                raise silence from None
             raise
         link = self.link
         if response.will_close:
@@ -276,7 +280,7 @@ class Transport:
             link.put_back(node, connection)
         if response.status >= 300:
             raise self.failure(node, response.status, response.headers, text, key)
-        self.accepted()
+        self.accepted(key)
         try:
             answer: Json = json.loads(text) if text else {}
         except ValueError:
@@ -296,6 +300,7 @@ class Transport:
         except (ValueError, KeyError, TypeError):
             detail = f"HTTP status {status} from {node}"
         from_proxy = "problem+json" not in headers.get("Content-Type", "")
+        self.link.turned_away = (node, detail) if status == 503 and not from_proxy else None
         if status in TEMPORARY_CODES and status != 429:
             self._fail_over(node)
             return _turned_away(status, f"{node}: {detail}", from_proxy=from_proxy)

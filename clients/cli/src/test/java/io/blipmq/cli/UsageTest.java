@@ -286,6 +286,18 @@ final class UsageTest {
     assertThat(run.errText()).contains("`blipmq cluster`").doesNotContain("blipmq start");
   }
 
+  @Test
+  void aBrokerThatRefusesIsNotTakenForAMissingOne() {
+    Run run =
+        Run.connecting(_ -> {
+          throw new BlipException.Disconnected(
+              "a:7878: the broker refused the connection: try again");
+        });
+
+    assertThat(run.exit("topics")).isEqualTo(3);
+    assertThat(run.errText()).contains("try again").doesNotContain("blipmq start");
+  }
+
   private static BlipMQ refuse(String code) {
     throw BlipException.of(io.blipmq.api.ErrorCode.valueOf(code), "words\nin lines");
   }

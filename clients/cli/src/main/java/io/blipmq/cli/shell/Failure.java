@@ -123,6 +123,9 @@ public record Failure(int exitCode, String name, int code, String text) {
         if (text.contains("is not the leader")) {
           yield "; check the cluster with `blipmq cluster`, or raise --connect-timeout";
         }
+        if (text.contains("the broker refused the connection")) {
+          yield "";
+        }
         yield text.contains("blipmq start")
             ? "; --addr selects another broker"
             : "; is a broker running there? Start one with `blipmq start`, or set --addr";
