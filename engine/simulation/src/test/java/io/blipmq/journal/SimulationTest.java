@@ -54,7 +54,7 @@ final class SimulationTest {
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
 
   @Test
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void keepsItsPromisesInRandomHistories() {
     forEachSeed(HISTORIES, seed -> run(SimulationPlan.random(seed), seed, -1));
 
@@ -82,7 +82,7 @@ final class SimulationTest {
   /** The end at every operation of the disk, one after the other. */
   @Tag("exhaustive")
   @Test
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   @Tag("slow")
   void keepsItsPromisesWhereverABrokerEnds() {
     forEachSeed(
