@@ -83,7 +83,7 @@ def commands(checkout: Path, folder: Path, start: str) -> dict[str, list[str]]:
     return {
         "java-receive": [*java, "receive", PATTERN, start],
         "java-listen": [*java, "listen", PATTERN, start],
-        "sub": [*blipmq_of(checkout), "sub", PATTERN, flag, "--format", "topic"],
+        "sub": [*blipmq_of(checkout), "sub", PATTERN, flag, "--format", "topic", "--connect-timeout=60s"],
         "python": [*python, str(HERE / "follower.py"), "sync", PATTERN, start],
         "python-async": [*python, str(HERE / "follower.py"), "async", PATTERN, start],
         "node": ["node", str(HERE / "follower.mjs"), package, PATTERN, start],
