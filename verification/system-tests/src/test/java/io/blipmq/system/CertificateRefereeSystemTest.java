@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The same certificates, revocation lists and ACL file on mosquitto and on this broker. Each
- * difference here is listed in docs/mosquitto.md.
+ * difference here is listed in docs/mosquitto.md or docs/internals/certificates.md.
  */
 @Tag("slow")
 final class CertificateRefereeSystemTest {
