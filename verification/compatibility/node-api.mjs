@@ -16,7 +16,7 @@ function isPublic(node) {
 
 function read(source) {
   const index = `${source}/index.ts`;
-  const program = ts.createProgram([index], { strict: true, types: [], lib: ['lib.es2023.d.ts'] });
+  const program = ts.createProgram([index], { strict: true, types: [], lib: ['lib.es2025.d.ts'] });
   const checker = program.getTypeChecker();
   const facts = new Set();
   const isOurs = (node) => node?.getSourceFile().fileName.startsWith(source) && isPublic(node);

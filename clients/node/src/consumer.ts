@@ -54,10 +54,7 @@ export class Consumer<Data = unknown> {
   #isHandling = false;
   /** The message or gap of the handler's running call. */
   #current: object | undefined;
-  /**
-   * The message or gap of the call from which the running code stems, because a handler must not wait for itself.
-   * It slows every promise of the process before Node.js 24, so it is disabled while the handler is idle.
-   */
+  /** The message or gap of the call from which the running code stems, because a handler must not wait for itself. */
   readonly #origin = new AsyncLocalStorage<object>();
   #lastFinished = 0;
 
@@ -218,7 +215,6 @@ export class Consumer<Data = unknown> {
   #idle(): void {
     if (!this.#isHandling) return;
     this.#isHandling = false;
-    this.#origin.disable();
     this.#feed.notify();
   }
 
@@ -233,13 +229,12 @@ export class Consumer<Data = unknown> {
     }
   }
 
-  /** Creates no promise of its own for a message that is ready, because `#origin` makes promises costly. */
   async #listen(handler: OnMessage<Data>): Promise<void> {
     try {
       let retry: Delivery<Data> | undefined;
       let pauses = RETRY_MILLIS.values();
       for (;;) {
-        const message = retry ?? this.#takeMessage() ?? (await this.#receive(Infinity))!;
+        const message = retry ?? (await this.#receive(Infinity))!;
         let thrown: Failure | undefined;
         message.beginCall();
         try {
@@ -256,21 +251,9 @@ export class Consumer<Data = unknown> {
         if (!retry) this.#lastFinished = performance.now();
       }
     } catch (error) {
-      this.#origin.disable();
       await this.unsubscribe();
       throwUnlessClosed(error);
     }
-  }
-
-  /** Returns the next event if it is a message. */
-  #takeMessage(): Delivery<Data> | undefined {
-    const event = this.#feed.take();
-    if (typeof event === 'object' && !(event instanceof Gap)) {
-      this.#isHandling = true;
-      return this.#feed.deliver(event, true);
-    }
-    if (event) this.#feed.events.unshift(event);
-    return undefined;
   }
 
   /** Settles a message, or resolves to its next attempt after a pause. */

@@ -17,8 +17,8 @@ const MAX_TIMER_MILLIS = 2 ** 31 - 1;
 /** Resolves to undefined if the promise takes longer. */
 async function within<T>(promise: Promise<T>, millis: number): Promise<T | undefined> {
   if (!(millis <= MAX_TIMER_MILLIS)) return promise;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), Math.max(0, millis))));
+  const { promise: late, resolve } = Promise.withResolvers<undefined>();
+  const timer = setTimeout(() => resolve(undefined), Math.max(0, millis));
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
 

@@ -84,7 +84,7 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
     const options = { ...group.tls, agent: false, method, path, headers: login, timeout: ANSWER_MILLIS };
     return new Promise((resolve, reject) => {
       const fail = (error: Error, location?: string) => {
-        group.leader = location && URL.canParse(location, node.href) ? new URL(location, node).href : undefined;
+        group.leader = location ? URL.parse(location, node.href)?.href : undefined;
         // A redirect never leads from TLS to plain HTTP.
         group.leader = group.leader?.replace(/^http:/, node.protocol).split('/api/v1')[0];
         group.nodes.push(...group.nodes.splice(0, 1));

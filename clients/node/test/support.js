@@ -7,9 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 
-const here = (name) => fileURLToPath(new URL(name, import.meta.url));
+const here = (name) => join(import.meta.dirname, name);
 
 // A warning without an event is Netty's, about an exception that nothing has handled.
 const BROKER_ERROR = /^(?:\S+ (?:ERROR|WARN (?!event=))|Exception in thread |Terminating due to ).*\n?.*/gm;

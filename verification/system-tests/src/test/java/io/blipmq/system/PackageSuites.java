@@ -74,7 +74,7 @@ abstract class PackageSuites {
 
   void runNodeTests() throws IOException, InterruptedException {
     assumeNode();
-    expectSuccess(start("node", "", "npm", "test"));
+    expectSuccess(start("node", "", "npm", "test", "--node-options=--test-reporter=tap"));
   }
 
   static void assumeNode() {

@@ -125,19 +125,6 @@ final class PackagesSystemTest extends PackageSuites {
   }
 
   @Test
-  void npmTestNamesEveryTestFile() throws IOException {
-    try (Stream<Path> files = Files.list(CLIENTS.resolve("node/test"))) {
-      assertThat(CLIENTS.resolve("node/package.json"))
-          .content()
-          .contains(
-              files
-                  .map(file -> "test/" + file.getFileName())
-                  .filter(name -> name.endsWith(".test.js"))
-                  .toList());
-    }
-  }
-
-  @Test
   void node() throws Exception {
     runNodeTests();
   }

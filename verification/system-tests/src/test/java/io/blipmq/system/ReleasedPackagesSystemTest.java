@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class ReleasedPackagesSystemTest extends PackageSuites {
   private static final Path RECORDING = LastRelease.RECORDING.resolve("packages.zip");
 
-  /** The line with which unittest or Node's test runner names a test that has failed. */
+  /** The line with which unittest or Node's TAP reporter names a test that has failed. */
   private static final Pattern FAILED =
       Pattern.compile("(?m)^(?:FAIL: |ERROR: | *not ok \\d+ - )(.*)");
 
@@ -57,8 +57,12 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
   @Tag("slow")
   void releasedNodeTestsPass(Version version) throws Throwable {
     unpack("node", version);
-    Files.createSymbolicLink(
-        clients.resolve("node/node_modules"), CLIENTS.resolve("node/node_modules"));
+    // Today's compiler refuses the build options of a release, so it gets today's.
+    for (String name : List.of("node_modules", "package.json", "tsconfig.json")) {
+      Path file = clients.resolve("node").resolve(name);
+      Files.deleteIfExists(file);
+      Files.createSymbolicLink(file, CLIENTS.resolve("node").resolve(name));
+    }
     assertOnlyListedTestsFail(version + " NODE", this::runNodeTests);
   }
 
