@@ -27,6 +27,7 @@ pack_npm() {
   "description": "$summary",
   "license": "SEE LICENSE IN licenses/README.md",
   "bin": { "blipmq": "bin/blipmq.cjs" },
+  "engines": { "node": ">=26" },
   "preferUnplugged": true,
   $3
 }

@@ -5,7 +5,7 @@
 #
 #   verification/scripts/lint.sh
 #
-# Requires Node.js 20.19 or newer, shellcheck, ruff and mypy: verification/scripts/clients.sh installs them.
+# Requires Node.js 26 or newer, and shellcheck, ruff and mypy, which verification/scripts/clients.sh installs.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 lint=verification/lint

@@ -132,10 +132,11 @@ EOF
 started+=($!)
 curl --silent --noproxy '*' --retry 60 --retry-delay 1 --retry-connrefused "http://$registry/-/ping" >/dev/null
 printf '%s\n' "registry=http://$registry" "//$registry/:_authToken=none" "cache=$work/npm" loglevel=error \
-  audit=false fund=false update-notifier=false "store-dir=$work/pnpm" "cache-dir=$work/pnpm" >"$work/npmrc"
-unset "${!npm_config_@}" "${!NPM_CONFIG_@}" "${!YARN_@}"
+  audit=false fund=false update-notifier=false >"$work/npmrc"
+unset "${!npm_config_@}" "${!NPM_CONFIG_@}" "${!pnpm_config_@}" "${!PNPM_CONFIG_@}" "${!YARN_@}"
 export NPM_CONFIG_USERCONFIG=$work/npmrc YARN_NPM_REGISTRY_SERVER=http://$registry YARN_UNSAFE_HTTP_WHITELIST=127.0.0.1 \
   YARN_GLOBAL_FOLDER=$work/yarn YARN_ENABLE_TELEMETRY=0 YARN_ENABLE_IMMUTABLE_INSTALLS=0 YARN_NPM_MINIMAL_AGE_GATE=0
+export PNPM_CONFIG_STORE_DIR=$work/pnpm PNPM_CONFIG_CACHE_DIR=$work/pnpm PNPM_CONFIG_UPDATE_NOTIFIER=false
 publish=$(snippet distribution/README.md 'npm publish')
 platform=${linux%.tgz}
 (cd "$release" && bash -e <<<"${publish//linux-x64/linux-${platform##*-linux-}}") >"$work/publish.err"

@@ -3,7 +3,7 @@
 //   node sentinel-clients.js ioredis|node-redis <port>...
 import { Redis } from "ioredis";
 import { setTimeout } from "node:timers/promises";
-import { createSentinel } from "redis5";
+import { createSentinel } from "redis";
 
 const library = String(process.argv[2]);
 const nodes = process.argv.slice(3).map((port) => ({ host: "127.0.0.1", port: Number(port) }));
