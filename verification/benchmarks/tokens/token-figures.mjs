@@ -1,11 +1,11 @@
 // Measures logins with JSON Web Tokens: the rate of HTTP with a token and with a key, the time in which a
-// crowd of MQTT clients logs in, and the longest ping of a bystander meanwhile.
+// crowd of MQTT clients logs in, and the longest ping of a bystander meanwhile. Requires Linux.
 //
 //   node verification/benchmarks/tokens/token-figures.mjs [CLIENTS [SECONDS_PER_ROUND]]
 import { spawn } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,8 +14,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 const CLIENTS = Number(process.argv[2] ?? 5000);
-const SECONDS = Number(process.argv[3] ?? 2);
-const ROUNDS = 5;
+const SECONDS = Number(process.argv[3] ?? 0.25);
+// Many short rounds, so that a change in the machine's speed affects the key and the token alike.
+const ROUNDS = 61;
+const WARM_UP_ROUNDS = 40;
+const MICROS_PER_TICK = 10_000;
 const CONNECTIONS = 32;
 const AT_ONCE = 250;
 const KEY = "a-key-with-the-same-permissions-as-a-token";
@@ -62,8 +65,8 @@ async function ask(socket, bytes) {
   return (await once(socket, "data"))[0];
 }
 
-/** Returns the publishes per second of connections that each send one request at a time. */
-async function httpRate(port, credential) {
+/** Returns the publishes in one round of connections that each send one request at a time. */
+async function publishes(port, credential) {
   const request = Buffer.from(
     `POST /api/v1/topics/bench/messages HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${credential}\r\n` +
       "Content-Length: 5\r\n\r\nhello",
@@ -84,7 +87,36 @@ async function httpRate(port, credential) {
     await once(socket, "close");
   };
   await Promise.all(Array.from({ length: CONNECTIONS }, send));
-  return count / SECONDS;
+  return count;
+}
+
+function processorMicros(pid) {
+  const fields = readFileSync(`/proc/${pid}/stat`, "latin1").split(") ").at(-1).split(" ");
+  return (Number(fields[11]) + Number(fields[12])) * MICROS_PER_TICK;
+}
+
+/** Compares HTTP with a key and with a token, which take turns at going first. */
+async function compare(port, pid, jwt) {
+  const withKey = { name: "a key", credential: KEY, counts: [], micros: 0 };
+  const withToken = { name: "a token", credential: jwt, counts: [], micros: 0 };
+  for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
+    for (const side of round % 2 ? [withKey, withToken] : [withToken, withKey]) {
+      const before = processorMicros(pid);
+      const count = await publishes(port, side.credential);
+      if (round >= 0) {
+        side.counts.push(count);
+        side.micros += processorMicros(pid) - before;
+      }
+    }
+  }
+  for (const { name, counts, micros } of [withKey, withToken]) {
+    const total = counts.reduce((sum, count) => sum + count);
+    const [rate, cost] = [(total / ROUNDS / SECONDS).toFixed(0), (micros / total).toFixed(1)];
+    console.log(`HTTP with ${name}: ${rate} publishes a second, ${cost} µs of the broker's processor time each`);
+  }
+  const ratios = withToken.counts.map((count, round) => count / withKey.counts[round]).sort((a, b) => a - b);
+  const [low, median, high] = [1, 2, 3].map((quarter) => ratios[(quarter * ROUNDS) >> 2].toFixed(2));
+  console.log(`token ÷ key, median: ${median} (quartiles ${low} and ${high})`);
 }
 
 async function mqtt(port, id, password) {
@@ -131,17 +163,7 @@ try {
   const port = await portOf(broker);
   await crowd(port, "a key", Array(CLIENTS).fill(KEY));
   await crowd(port, "a token each", tokens);
-  const ratios = [];
-  // The first two rounds warm up.
-  for (let round = -2; round < ROUNDS; round++) {
-    const withKey = await httpRate(port, KEY);
-    const withToken = await httpRate(port, tokens[0]);
-    if (round >= 0) {
-      ratios.push(withToken / withKey);
-      console.log(`HTTP publishes a second: ${withKey.toFixed(0)} with a key, ${withToken.toFixed(0)} with a token`);
-    }
-  }
-  console.log(`token ÷ key, median: ${ratios.sort((a, b) => a - b)[ROUNDS >> 1].toFixed(2)}`);
+  await compare(port, broker.pid, tokens[0]);
 } finally {
   broker.kill();
   await ended;
