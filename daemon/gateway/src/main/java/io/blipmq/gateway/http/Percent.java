@@ -38,7 +38,10 @@ final class Percent {
 
   /** Decodes a header's value, whose characters stand for bytes, as UTF-8. */
   static String headerText(String name, String value) {
-    return utf8(value.getBytes(StandardCharsets.ISO_8859_1), value.length(), "header " + name);
+    boolean isAscii = value.getBytes(StandardCharsets.UTF_8).length == value.length();
+    return isAscii
+        ? value
+        : utf8(value.getBytes(StandardCharsets.ISO_8859_1), value.length(), "header " + name);
   }
 
   private static byte hex(String text, int at) {

@@ -14,7 +14,11 @@ final class RequestDecoder extends HttpRequestDecoder {
   private static final int MAX_HEADERS = 16 * 1024;
 
   RequestDecoder() {
-    super(new HttpDecoderConfig().setMaxInitialLineLength(MAX_LINE).setMaxHeaderSize(MAX_HEADERS));
+    super(
+        new HttpDecoderConfig()
+            .setMaxInitialLineLength(MAX_LINE)
+            .setMaxHeaderSize(MAX_HEADERS)
+            .setHeadersFactory(HeaderValues.FACTORY));
     setSingleDecode(true);
   }
 

@@ -84,18 +84,18 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
   @Override
   public CompletableFuture<Principal> verify(String token) {
     String text = ApiKeys.stripped(token);
-    ApiKeys.Digest digest = ApiKeys.Digest.of(text);
-    Optional<Principal> known = verified.find(digest, clock.millis());
+    var key = new VerifiedTokens.Key(text);
+    Optional<Principal> known = verified.find(key, clock.millis());
     try {
       return known.isPresent()
           ? completedFuture(known.get())
-          : verify(SignedToken.parse(text), digest);
+          : verify(SignedToken.parse(text), key);
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private CompletableFuture<Principal> verify(SignedToken token, ApiKeys.Digest digest) {
+  private CompletableFuture<Principal> verify(SignedToken token, VerifiedTokens.Key key) {
     String name = token.claims().getIssuer();
     Issuer issuer = issuers.get(name);
     if (issuer == null) {
@@ -106,7 +106,7 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
     var ignored = token.checkTimes(clock.millis());
     JWKSet keys = issuer.keys.current();
     if (token.isSignedBy(keys)) {
-      return completedFuture(admit(token, digest, issuer, keys));
+      return completedFuture(admit(token, key, issuer, keys));
     }
     if (token.findsKeyIn(keys)) {
       // The provider may have replaced a key without changing its id.
@@ -119,7 +119,7 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
         .thenApply(answered -> {
           JWKSet fresh = issuer.keys.current();
           if (token.isSignedBy(fresh)) {
-            return admit(token, digest, issuer, fresh);
+            return admit(token, key, issuer, fresh);
           }
           throw answered
               ? token.notSignedBy(fresh)
@@ -127,7 +127,7 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
         });
   }
 
-  private Principal admit(SignedToken token, ApiKeys.Digest digest, Issuer issuer, JWKSet keys) {
+  private Principal admit(SignedToken token, VerifiedTokens.Key key, Issuer issuer, JWKSet keys) {
     long expiresMillis = token.checkTimes(clock.millis());
     var claims = new TokenClaims(token.jwt().getPayload().toJSONObject());
     List<JwtEntry> addressed =
@@ -158,7 +158,7 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
     if (!unusable.isEmpty() && Permissions.NONE.covers(granted)) {
       throw refused("the token has no permissions" + principal.claimsHint());
     }
-    verified.add(digest, principal, issuer.keys, keys);
+    verified.add(key, principal, issuer.keys, keys);
     return principal;
   }
 

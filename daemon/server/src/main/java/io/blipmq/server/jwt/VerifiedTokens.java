@@ -3,33 +3,80 @@ package io.blipmq.server.jwt;
 import com.nimbusds.jose.jwk.JWKSet;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.server.config.ApiKeys;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Remembers verified tokens by their digests, because HTTP presents one with every request. When it
- * is full, it starts again empty, which costs each client one more verification. Any thread.
+ * Remembers verified tokens, because HTTP presents one with every request. When it is full, it
+ * starts again empty, which costs each client one more verification. Any thread.
+ *
+ * <p>It keeps only the digest of a signature, so its memory holds nothing that logs in. The header
+ * and the claims are kept as they are, because comparing them is much faster than hashing them.
  */
 final class VerifiedTokens {
-  static final long MAX_BYTES = 8 << 20;
+  static final long MAX_BYTES = 16 << 20;
 
   /** The memory of an entry without its texts. */
-  private static final int ENTRY_BYTES = 400;
+  private static final int ENTRY_BYTES = 500;
 
   /** Covers the objects around the characters of a name or pattern too. */
   private static final int BYTES_PER_CHAR = 3;
 
+  /** Longer claims are hashed with the signature, so that large tokens do not displace others. */
+  private static final int MAX_START_CHARS = 2_048;
+
+  /** A token in the form in which it is remembered: its start, and the digest of the rest. */
+  static final class Key {
+    private final ByteBuffer start;
+    private final ApiKeys.Digest rest;
+
+    Key(String token) {
+      int signature = token.indexOf('.', token.indexOf('.') + 1) + 1;
+      int split = Math.min(signature, MAX_START_CHARS);
+      start = ByteBuffer.wrap(token.substring(0, split).getBytes(StandardCharsets.UTF_8));
+      rest = ApiKeys.Digest.of(token.substring(split));
+    }
+
+    /** Compares in constant time. */
+    @Override
+    public boolean equals(Object other) {
+      if (!(other instanceof Key key && rest.equals(key.rest) && size() == key.size())) {
+        return false;
+      }
+      long difference = 0;
+      int at = 0;
+      for (; at <= size() - Long.BYTES; at += Long.BYTES) {
+        difference |= start.getLong(at) ^ key.start.getLong(at);
+      }
+      for (; at < size(); at++) {
+        difference |= start.get(at) ^ key.start.get(at);
+      }
+      return difference == 0;
+    }
+
+    @Override
+    public int hashCode() {
+      return rest.hashCode();
+    }
+
+    private int size() {
+      return start.limit();
+    }
+  }
+
   private record Entry(Principal principal, SigningKeys issuer, JWKSet keys) {}
 
-  private final Map<ApiKeys.Digest, Entry> entries = new ConcurrentHashMap<>();
+  private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
 
   /** Guarded by this. */
   private long bytes;
 
   /** Returns a token's principal, unless it has expired or its issuer's keys have changed. */
   @SuppressWarnings("ReferenceEquality") // other keys are another instance
-  Optional<Principal> find(ApiKeys.Digest token, long nowMillis) {
+  Optional<Principal> find(Key token, long nowMillis) {
     Entry entry = entries.get(token);
     return entry != null
             && nowMillis < entry.principal.expiresMillis()
@@ -39,12 +86,12 @@ final class VerifiedTokens {
   }
 
   /** Adds a token that these keys of an issuer have verified. */
-  void add(ApiKeys.Digest token, Principal principal, SigningKeys issuer, JWKSet keys) {
+  void add(Key token, Principal principal, SigningKeys issuer, JWKSet keys) {
     long chars =
         (long) principal.name().length()
             + principal.permissions().toString().length()
             + principal.claimsHint().length();
-    long size = ENTRY_BYTES + BYTES_PER_CHAR * chars;
+    long size = ENTRY_BYTES + token.size() + BYTES_PER_CHAR * chars;
     synchronized (this) {
       if (bytes + size > MAX_BYTES) {
         entries.clear();

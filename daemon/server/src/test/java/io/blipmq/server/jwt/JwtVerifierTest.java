@@ -194,6 +194,21 @@ final class JwtVerifierTest {
     refuses(verifier, token, "the token has expired");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3_000})
+  void aRememberedTokenMatchesNoTokenThatDiffersInOneCharacter(int padding) {
+    String claims = "{" + ISSUED + ",'sub':'" + "x".repeat(padding) + "'}";
+    String token = provider.sign(HEADER, claims);
+    var remembered = new VerifiedTokens.Key(token);
+    assertThat(new VerifiedTokens.Key(token)).isEqualTo(remembered).hasSameHashCodeAs(remembered);
+    for (int at = 0; at < token.length(); at++) {
+      for (String other : List.of("", "!", "é")) {
+        String changed = token.substring(0, at) + other + token.substring(at + 1);
+        assertThat(new VerifiedTokens.Key(changed)).isNotEqualTo(remembered);
+      }
+    }
+  }
+
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = ';',

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
-import io.blipmq.server.config.ApiKeys;
 import io.blipmq.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -184,7 +183,7 @@ final class SigningKeysIT {
     var large = new Principal("x".repeat(100_000), Permissions.NONE);
     var verified = new VerifiedTokens();
     for (int i = 0; i < 1_000; i++) {
-      verified.add(ApiKeys.Digest.of("token " + i), large, keys, keys.current());
+      verified.add(new VerifiedTokens.Key("token " + i), large, keys, keys.current());
       assertThat(verified.size() * 100_000L).isBetween(1L, VerifiedTokens.MAX_BYTES);
     }
   }
