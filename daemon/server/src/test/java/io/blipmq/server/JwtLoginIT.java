@@ -212,6 +212,17 @@ final class JwtLoginIT {
   }
 
   @Test
+  void aRefusedLookupDoesNotAdviseAKeyToTheHolderOfAToken() throws Exception {
+    restart(";watch");
+    awaitKeys();
+    var client = http(provider.token("anna", HOUR, ""));
+    assertThat(client.call(403, "POST", "lookup", "{}").get("detail").asString())
+        .contains("[[auth.jwt]]")
+        .endsWith("missing or unusable: tenant")
+        .doesNotContain("API key");
+  }
+
+  @Test
   void expiredTokensAreNotTakenForGuessedKeys() throws Exception {
     restart(";watch");
     var expired = http(token("anna", HOUR.negated()));
@@ -282,7 +293,7 @@ final class JwtLoginIT {
         .containsExactly(
             "HTTP/1.1 503", "HTTP/1.1 503", "HTTP/1.1 503", "-LO", "CONNACK 88", "NACK 503");
     assertThat(http(token("anna", HOUR)).call(503, "GET", "topics", "").toString())
-        .contains("signing key", "Service Unavailable")
+        .contains("urn:blipmq:error:signing-key-unavailable", "\"code\":503")
         .doesNotContain("shutting");
     http(known).call(200, "POST", "topics/acme%2Fnews/messages", "x");
     await()

@@ -203,11 +203,23 @@ public abstract sealed class BlipException extends RuntimeException {
   }
 
   /** The broker is shutting down. Reconnect later. */
-  public static final class ShuttingDown extends BlipException {
+  public static sealed class ShuttingDown extends BlipException {
     private static final long serialVersionUID = 1;
 
     public ShuttingDown(String message) {
       super(ErrorCode.SHUTTING_DOWN, message);
+    }
+  }
+
+  /**
+   * A server cannot check a token now, because it lacks the issuer's signing key. The remedy and
+   * the code are those of a shutdown, so a remote client throws {@link ShuttingDown}.
+   */
+  public static final class SigningKeyUnavailable extends ShuttingDown {
+    private static final long serialVersionUID = 1;
+
+    public SigningKeyUnavailable(String message) {
+      super(message);
     }
   }
 

@@ -31,6 +31,14 @@ public record Access(Principal principal, GatewayStats stats) {
     }
   }
 
+  /** Throws unless the client may publish to some topic, or read one. */
+  public void publishOrSubscribeAnywhere() {
+    Permissions own = principal.permissions();
+    if (own.publish().isEmpty() && own.subscribe().isEmpty()) {
+      throw refused("publish or subscribe to any topic");
+    }
+  }
+
   /** Throws unless the client may read every topic that the pattern can match. */
   public void subscribe(String pattern) {
     if (subscribes(pattern)) {

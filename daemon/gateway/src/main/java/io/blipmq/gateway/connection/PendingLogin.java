@@ -51,7 +51,7 @@ final class PendingLogin extends Mailbox.Letter {
     }
     return !checked.isCancelled() && checked.exceptionNow() instanceof BlipException refusal
         ? refusal
-        : new BlipException.ShuttingDown(KEY_LATE);
+        : new BlipException.SigningKeyUnavailable(KEY_LATE);
   }
 
   void usersChanged() {

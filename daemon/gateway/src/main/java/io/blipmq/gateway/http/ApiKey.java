@@ -23,7 +23,7 @@ public final class ApiKey {
    * Returns the principal that sends a request, without waiting.
    *
    * @throws BlipException.Unauthenticated if its key is invalid, or missing where one is required
-   * @throws BlipException.ShuttingDown if the signing key of its JWT is not known yet
+   * @throws BlipException.SigningKeyUnavailable if the signing key of its JWT is not known yet
    */
   public static Principal principal(HttpRequest head, Query query, GatewayServices services) {
     return now(login(of(head, query), services));
@@ -36,7 +36,7 @@ public final class ApiKey {
     }
     throw login.isDone() && login.exceptionNow() instanceof BlipException refusal
         ? refusal
-        : new BlipException.ShuttingDown("the token was not checked in time; try again");
+        : new BlipException.SigningKeyUnavailable("the token was not checked in time; try again");
   }
 
   /** Like {@link #principal}, but the result for a JWT may fail, or wait for its signing key. */

@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -17,8 +16,11 @@ import java.util.Optional;
  * allowed, is an invalid request of type {@code about:blank}.
  *
  * @param status the HTTP status, which equals the code unless HTTP has no such status
+ * @param title the short name of the broker's error, which also gives its type
+ * @param cause the cause for the log and the metrics
  */
-public record Problem(HttpResponseStatus status, ErrorCode code, String detail) {
+public record Problem(
+    HttpResponseStatus status, ErrorCode code, String title, Cause cause, String detail) {
   private static final String TYPE = "application/problem+json";
   private static final String SOON_SECONDS = "1";
 
@@ -26,8 +28,21 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
     detail = Printable.error(detail);
   }
 
+  public Problem(HttpResponseStatus status, ErrorCode code, String detail) {
+    this(
+        status,
+        code,
+        code.text(),
+        status.equals(HttpResponseStatus.NOT_FOUND) ? Cause.NOT_FOUND : Cause.of(code),
+        detail);
+  }
+
   public static Problem of(BlipException reason) {
-    return of(reason.code(), String.valueOf(reason.getMessage()));
+    ErrorCode code = reason.code();
+    String detail = String.valueOf(reason.getMessage());
+    return reason instanceof BlipException.SigningKeyUnavailable
+        ? new Problem(status(code), code, "signing key unavailable", Cause.TIMEOUT, detail)
+        : of(code, detail);
   }
 
   public static Problem of(ErrorCode code, String detail) {
@@ -60,11 +75,6 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
     };
   }
 
-  /** Returns the cause for the log and the metrics. */
-  public Cause cause() {
-    return status.equals(HttpResponseStatus.NOT_FOUND) ? Cause.NOT_FOUND : Cause.of(code);
-  }
-
   public Response response() {
     Response response =
         new Response(status, new DefaultHttpHeaders(), Json.bytes(this::write), Optional.of(this))
@@ -82,10 +92,9 @@ public record Problem(HttpResponseStatus status, ErrorCode code, String detail) 
   /** Writes the problem as a JSON object. */
   public void write(JsonWriter json) {
     json.beginObject();
-    boolean ours = status.equals(status(code)) && !detail.equals(JwtLogins.KEY_UNAVAILABLE);
-    json.name("type")
-        .value(ours ? "urn:blipmq:error:" + code.text().replace(' ', '-') : "about:blank");
-    json.name("title").value(ours ? code.text() : status.reasonPhrase());
+    boolean ours = status.equals(status(code));
+    json.name("type").value(ours ? "urn:blipmq:error:" + title.replace(' ', '-') : "about:blank");
+    json.name("title").value(ours ? title : status.reasonPhrase());
     json.name("status").value(status.code());
     json.name("code").value(code.number());
     json.name("detail").value(detail);

@@ -123,7 +123,8 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
           }
           throw answered
               ? token.notSignedBy(fresh)
-              : new BlipException.ShuttingDown(KEY_UNAVAILABLE);
+              : new BlipException.SigningKeyUnavailable(
+                  "the token's signing key cannot be fetched from its issuer now; try again");
         });
   }
 

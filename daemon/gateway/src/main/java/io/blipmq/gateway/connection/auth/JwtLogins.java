@@ -6,10 +6,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** Identifies clients by the JSON Web Tokens of identity providers. Any thread; never blocks. */
 public interface JwtLogins {
-  /** The text of the one error with the code 503 that does not mean a shutdown. */
-  String KEY_UNAVAILABLE =
-      "the token's signing key cannot be fetched from its issuer now; try again";
-
   /** Knows no provider. */
   JwtLogins NONE =
       new JwtLogins() {
@@ -38,7 +34,7 @@ public interface JwtLogins {
    * key has to be fetched, which takes a few seconds at most.
    *
    * @return fails with {@link BlipException.Unauthenticated} if the token is refused, or with
-   *     {@link BlipException.ShuttingDown} if its signing key cannot be fetched now
+   *     {@link BlipException.SigningKeyUnavailable} if its signing key cannot be fetched now
    */
   CompletableFuture<Principal> verify(String token);
 

@@ -27,12 +27,7 @@ record LookupEndpoint(Duration maxWait) implements Endpoint {
   public void handle(Exchange exchange) {
     Principal principal = exchange.access().principal();
     // Each item is checked when it is answered.
-    if (principal.permissions().publish().isEmpty()
-        && principal.permissions().subscribe().isEmpty()) {
-      throw new BlipException.NotPermitted(
-          principal.name()
-              + " may neither publish nor subscribe; use an API key with one of those permissions");
-    }
+    exchange.access().publishOrSubscribeAnywhere();
     exchange.request().query().allow(List.of());
     exchange.services().refuseIfGoingDown();
     LookupRequest request = LookupRequest.parse(exchange.request().body(), maxWait);
