@@ -40,7 +40,11 @@ final class JwtClients {
   }
 
   static String subscribe(String filter) {
-    return packet(0x82, "\0\1\0" + field(filter) + "\1");
+    return subscribe(filter, 1);
+  }
+
+  static String subscribe(String filter, int qos) {
+    return packet(0x82, "\0\1\0" + field(filter) + (char) qos);
   }
 
   /**

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A token gets neither the replies of another subject nor the messages of an earlier token. */
 final class JwtPrivacyIT {
@@ -42,6 +44,8 @@ final class JwtPrivacyIT {
             "0",
             "server.shutdown_timeout_ms",
             "0",
+            "mqtt.queue_qos0_messages",
+            "true",
             "metrics.enabled",
             "false",
             "wal.path",
@@ -172,10 +176,13 @@ final class JwtPrivacyIT {
     }
   }
 
-  @Test
-  void aTokenWithoutAClaimLeavesTheBacklogForTheNextToken() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aTokenWithoutAClaimLeavesTheBacklogForTheNextToken(int qos) throws Exception {
     var service = new ApiClient(server.port(), SERVICE);
-    RawClient before = subscribe(token("shop", "anna", "acme"), "tenants/acme/#");
+    RawClient before = connect(token("shop", "anna", "acme"));
+    before.write(JwtClients.subscribe("tenants/acme/#", qos));
+    assertThat(readPacket(before)).isEqualTo("\220\0\1\0" + (char) qos);
     before.write("\340\0");
     before.readToEnd();
     service.call(200, "POST", "topics/tenants%2Facme%2Fa/messages", "queued");

@@ -218,9 +218,10 @@ final class MqttConnection extends StreamConnection {
 
   /** A refusal leaves the session as it is. A group keeps its messages without this check. */
   private void resumeIfPermitted(Session existing) {
+    boolean keepsQos0 = mqttContext.config().queueQos0() || existing.keepsQos0Backlog;
     try {
       for (GrantedSubscription granted : existing.subscriptions.all()) {
-        if (!granted.shared() && granted.options().qos() > 0) {
+        if (!granted.shared() && (keepsQos0 || granted.options().qos() > 0)) {
           access().resumeSubscription(granted.pattern());
         }
       }
