@@ -39,7 +39,10 @@ public final class SeekPlan {
     return from;
   }
 
-  /** Returns the new offset in each partition that the group reads. */
+  /**
+   * Returns the new offset in each partition that the group reads. For a group on a pattern, one
+   * more number follows, which identifies its topics.
+   */
   public List<Long> positions() {
     return positions;
   }

@@ -497,7 +497,11 @@ public final class Administration
     move(
         topicOrPattern,
         group,
-        found -> found.positions().seek(positions),
+        found ->
+            registry.locked(() -> {
+              PlannedPositions.seek(found, positions);
+              return found;
+            }),
         Map.of("group", group, "positions", positions));
   }
 

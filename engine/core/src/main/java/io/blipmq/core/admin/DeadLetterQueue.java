@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The pending dead letters of one group of a topic, for operators, who resend or discard them.
@@ -104,8 +105,10 @@ final class DeadLetterQueue {
     scan(DeadLetterSelection.all(), end(), visitor);
   }
 
-  private static boolean isAll(DeadLetterSelection selection) {
-    return selection.offsets().isEmpty() && selection.filter().isEmpty();
+  private boolean isAll(DeadLetterSelection selection) {
+    return selection.offsets().isEmpty()
+        && selection.filter().isEmpty()
+        && !DeadLetters.isHashed(source.topic(), source.group());
   }
 
   /**
@@ -115,6 +118,7 @@ final class DeadLetterQueue {
    */
   private void scan(DeadLetterSelection selection, long end, MessageScan.Visitor visitor) {
     MessageFilter filter = MessageFilter.parse(selection.filter());
+    Predicate<Message> own = DeadLetters.own(source.topic(), source.group());
     long from = pending.first(partition);
     long to = end;
     if (!selection.offsets().isEmpty()) {
@@ -133,6 +137,7 @@ final class DeadLetterQueue {
               expected[0] = offset + 1;
               boolean meant =
                   (selection.offsets().isEmpty() || selection.offsets().contains(offset))
+                      && own.test(letter)
                       && filter.test(letter)
                       && isOpen(registry, partition, offset);
               return !meant || visitor.see(offset, letter);

@@ -359,8 +359,8 @@ record JobLookup(
     // Dead letters outlast their topic, so an earlier topic's job can have had this position.
     Found letter =
         Optional.ofNullable(letters(group))
-            .flatMap(letters ->
-                finder.deadLetter(letters.partitions().getFirst(), partition.index(), offset))
+            .map(letters -> letters.partitions().getFirst())
+            .flatMap(all -> finder.deadLetter(all, DeadLetters.owner(group), partition, offset))
             .filter(found ->
                 message == null
                     ? search().isAtPosition(jobs, found.message())
@@ -422,7 +422,8 @@ record JobLookup(
   /** A pending dead letter shows that a job is dead, even if the topic has lost all its copies. */
   private Optional<JobStatus> pendingLetter(Subscription group, BrokerTopic jobs, String jobId) {
     return Optional.ofNullable(letters(group))
-        .flatMap(letters -> finder.deadLetter(letters.partitions().getFirst(), jobId))
+        .map(letters -> letters.partitions().getFirst())
+        .flatMap(all -> finder.deadLetter(all, DeadLetters.owner(group), topic, jobId))
         .filter(letter -> DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset()))
         .filter(letter -> hasFailedLast(group, jobs, letter.message().headers()))
         .map(letter -> dead(group, letter));

@@ -54,7 +54,8 @@ final class Previews {
     long skipped = 0;
     List<Optional<Instant>> from = new ArrayList<>();
     List<Long> positions = new ArrayList<>();
-    for (Partition partition : subscription.positions().partitions()) {
+    List<Partition> partitions = subscription.positions().partitions();
+    for (Partition partition : partitions) {
       SeekPreview preview =
           subscription.positions().preview(partition, offset(subscription, partition, to));
       again += preview.again();
@@ -62,7 +63,8 @@ final class Previews {
       from.add(firstCreated(partition, preview.to()));
       positions.add(preview.to());
     }
-    return SeekPlan.of(again, skipped, from, positions);
+    return SeekPlan.of(
+        again, skipped, from, PlannedPositions.of(subscription, partitions, positions));
   }
 
   private static long offset(Subscription group, Partition partition, StartPosition to) {

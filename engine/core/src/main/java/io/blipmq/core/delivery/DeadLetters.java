@@ -9,6 +9,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.function.Predicate;
 
 /**
  * Builds dead letters: the messages that a subscription has given up on. They go to the topic
@@ -85,15 +86,29 @@ public final class DeadLetters {
 
   /** The dead-letter topic of a subscription. */
   public static String topic(String topic, String group) {
-    String name = PREFIX + topic + "/" + group;
-    if (name.getBytes(StandardCharsets.UTF_8).length <= TopicName.MAX_BYTES) {
-      return name;
+    if (!isHashed(topic, group)) {
+      return PREFIX + topic + "/" + group;
     }
     return PREFIX
         + "long/"
         + Integer.toHexString(topic.hashCode())
         + "/"
         + Integer.toHexString(group.hashCode());
+  }
+
+  /** Returns whether the dead-letter topic is named by hashes, which other names can have too. */
+  public static boolean isHashed(String topic, String group) {
+    String name = PREFIX + topic + "/" + group;
+    return name.getBytes(StandardCharsets.UTF_8).length > TopicName.MAX_BYTES;
+  }
+
+  /** Tells a group's dead letters from those of others in its dead-letter topic. */
+  public static Predicate<Message> own(String topic, String group) {
+    return isHashed(topic, group)
+        ? letter ->
+            topic.equals(letter.headers().getOrNull(TOPIC))
+                && group.equals(letter.headers().getOrNull(SUBSCRIPTION))
+        : letter -> true;
   }
 
   /** Where a message was given up on, and after how many deliveries. */

@@ -253,7 +253,8 @@ record MessageExplainer(
 
   private Optional<MessageFinder.Found> letter(Subscription subscription) {
     return letters(subscription)
-        .flatMap(letters -> finder.deadLetter(letters, partition.index(), offset));
+        .flatMap(letters ->
+            finder.deadLetter(letters, DeadLetters.owner(subscription), partition, offset));
   }
 
   private String lettersTopic(Subscription subscription) {

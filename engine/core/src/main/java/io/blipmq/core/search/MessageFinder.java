@@ -140,28 +140,31 @@ public final class MessageFinder {
     return found;
   }
 
-  /** Returns the newest dead letter of the message at a position. */
-  public Optional<Found> deadLetter(Partition letters, int partition, long offset) {
-    String number = Integer.toString(partition);
+  /** Returns a group's newest dead letter of the message at a position. */
+  public Optional<Found> deadLetter(
+      Partition letters, String group, Partition partition, long offset) {
+    String number = Integer.toString(partition.index());
     String position = Long.toString(offset);
     return newest(
         letters,
         0,
         Kind.DEAD_LETTER,
         position.hashCode(),
-        letter ->
-            number.equals(letter.headers().getOrNull(DeadLetters.PARTITION))
-                && position.equals(letter.headers().getOrNull(DeadLetters.OFFSET)));
+        DeadLetters.own(partition.topic().name(), group)
+            .and(letter ->
+                number.equals(letter.headers().getOrNull(DeadLetters.PARTITION))
+                    && position.equals(letter.headers().getOrNull(DeadLetters.OFFSET))));
   }
 
-  /** Returns the newest dead letter of a job that was delayed or resent. */
-  public Optional<Found> deadLetter(Partition letters, String jobId) {
+  /** Returns a group's newest dead letter of a job that was delayed or resent. */
+  public Optional<Found> deadLetter(Partition letters, String group, String topic, String jobId) {
     return newest(
         letters,
         0,
         Kind.DEAD_JOB,
         jobId.hashCode(),
-        letter -> jobId.equals(letter.headers().getOrNull(JobId.HEADER)));
+        DeadLetters.own(topic, group)
+            .and(letter -> jobId.equals(letter.headers().getOrNull(JobId.HEADER))));
   }
 
   /** Releases the index if memory is short, so that no message is refused because of it. */

@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.entry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.JobStatus;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
@@ -26,6 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** To its operator, a group on a pattern is one group, however many topics it reads. */
 class PatternGroupTest {
@@ -69,6 +74,13 @@ class PatternGroupTest {
       throw refused;
     }
     return done.resultNow();
+  }
+
+  private void change(Runnable call) {
+    waiting(() -> {
+      call.run();
+      return 0L;
+    });
   }
 
   private List<Finding> findings(String code) {
@@ -185,6 +197,63 @@ class PatternGroupTest {
     assertThat(admin().previewResend(ORDERS, "g", ALL, bound)).isEqualTo(3);
     assertThat(waiting(() -> admin().discardDeadLetters(ORDERS, "g", ALL, bound))).isEqualTo(3);
     assertThat(admin().countDeadLetters(ORDERS, "g", ALL)).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"orders/new", "orders/0"})
+  void aSeekRefusesThePositionsOfATopicThatAnotherHasReplaced(String newcomer) {
+    engine.reader(ORDERS, GROUP).close();
+    engine.publish("orders/0", "shown");
+    engine.publish("orders/1", "shown");
+    List<Long> positions = admin().previewSeek(ORDERS, "g", new StartPosition.Latest()).positions();
+    change(() -> admin().delete("orders/0"));
+    engine.publish(newcomer, "not shown");
+
+    assertThatThrownBy(() -> change(() -> admin().seek(ORDERS, "g", positions)))
+        .isInstanceOf(BlipException.Conflict.class)
+        .hasMessageContaining("repeat the dry run");
+    assertThat(admin().groupStats(ORDERS, "g").lag()).isEqualTo(2);
+  }
+
+  @Test
+  void thePositionsOfAPreviewOutlastARestartAndSpareLaterMessages() {
+    engine.reader(ORDERS, GROUP).close();
+    engine.publish("orders/0", "shown");
+    engine.publish("orders/1", "shown");
+    List<Long> positions = admin().previewSeek(ORDERS, "g", new StartPosition.Latest()).positions();
+    engine.publish("orders/1", "not shown");
+    engine = engine.restart();
+
+    change(() -> admin().seek(ORDERS, "g", positions));
+
+    assertThat(admin().groupStats(ORDERS, "g").lag()).isOne();
+  }
+
+  @Test
+  void topicsWhoseLongNamesHaveOneHashKeepTheirDeadLettersApart() {
+    String own = "orders/" + "x".repeat(1_014) + "Aa";
+    String other = own.replace("Aa", "BB");
+    assertThat(DeadLetters.topic(own, "g")).isEqualTo(DeadLetters.topic(other, "g"));
+    reject(ORDERS, GROUP, own);
+    reject(ORDERS, GROUP, other);
+    reject(ORDERS, GROUP, other);
+
+    assertThat(waiting(() -> admin().resendDeadLetters(own, "g", ALL))).isOne();
+    assertThat(engine.reader(ORDERS, GROUP).poll()).hasSize(1);
+    assertThat(waiting(() -> admin().discardDeadLetters(own, "g", ALL))).isZero();
+    assertThat(admin().countDeadLetters(other, "g", ALL)).isEqualTo(2);
+  }
+
+  @Test
+  void aJobIsNotTakenForOneWhoseDeadLetterSharesItsTopic() {
+    String own = "orders/" + "x".repeat(1_014) + "Aa";
+    reject(ORDERS, GROUP, own);
+    reject(ORDERS, GROUP, own.replace("Aa", "BB"));
+
+    assertThat(waiting(() -> admin().discardDeadLetters(own.replace("Aa", "BB"), "g", ALL)))
+        .isOne();
+
+    assertThat(admin().jobStatus(own, "0:0", "g").state()).isEqualTo(JobStatus.State.DEAD);
   }
 
   @Test

@@ -1,0 +1,53 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.topic.Partition;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/**
+ * The positions that a preview returns and a seek takes: an offset for each partition. The topics
+ * of a pattern come and go, so there a checksum of those topics follows. It is part of the list,
+ * and so every program that passes the list on is protected. Stateless.
+ */
+final class PlannedPositions {
+  private PlannedPositions() {}
+
+  static List<Long> of(Subscription group, List<Partition> partitions, List<Long> offsets) {
+    return TopicName.isPattern(group.pattern())
+        ? Stream.concat(offsets.stream(), Stream.of(checksum(partitions))).toList()
+        : offsets;
+  }
+
+  /**
+   * Moves a group. The caller holds the registry lock, so that no topic comes or goes meanwhile.
+   *
+   * @throws BlipException.Conflict if the positions are those of other topics
+   */
+  static void seek(Subscription group, List<Long> positions) {
+    if (!TopicName.isPattern(group.pattern())) {
+      group.positions().seek(positions);
+    } else if (positions.isEmpty()
+        || positions.getLast() != checksum(group.positions().partitions())) {
+      throw new BlipException.Conflict(
+          "the positions are not those of the topics that %s matches now; repeat the dry run"
+              .formatted(group.pattern()));
+    } else {
+      group.positions().seek(positions.subList(0, positions.size() - 1));
+    }
+  }
+
+  private static long checksum(List<Partition> partitions) {
+    var checksum = new CRC32C();
+    for (Partition partition : partitions) {
+      // Without a journal, a restart gives the same serials to other names.
+      String topic = partition.topic().serial() + " " + partition.topic().name() + "\0";
+      checksum.update(topic.getBytes(StandardCharsets.UTF_8));
+    }
+    return checksum.getValue();
+  }
+}
