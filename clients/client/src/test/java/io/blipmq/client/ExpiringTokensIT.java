@@ -11,10 +11,14 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
+import io.blipmq.api.TlsOptions;
+import io.blipmq.gateway.TlsConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.testkit.tls.CertificateFiles;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A client with a token source against the real broker. Here, a token is the time of its expiry.
@@ -87,11 +92,28 @@ final class ExpiringTokensIT {
 
   @Test
   void aHeldDeliveryStaysInFlightThroughARenewal() throws InterruptedException {
+    try (LoopbackBroker broker = LoopbackBroker.with(logins)) {
+      holdADeliveryThroughARenewal(to(broker));
+    }
+  }
+
+  @Test
+  void aTokenLogsInAndIsRenewedOverTls(@TempDir Path folder) throws InterruptedException {
+    CertificateFiles files = CertificateFiles.make(folder, "a.example", "EC");
+    var tls = new TlsConfig(List.of(files.certificate()), List.of(files.key()), Optional.empty());
+    try (LoopbackBroker broker = LoopbackBroker.withTls(tls, logins)) {
+      holdADeliveryThroughARenewal(
+          ConnectOptions.to("blips://127.0.0.1:" + broker.port())
+              .withListener(events::add)
+              .withTls(TlsOptions.defaults().withTrust(files.certificate())));
+    }
+  }
+
+  private void holdADeliveryThroughARenewal(ConnectOptions options) throws InterruptedException {
     ManualTiming timing = new ManualTiming();
-    try (LoopbackBroker broker = LoopbackBroker.with(logins);
-        BlipMQ client =
+    try (BlipMQ client =
             RemoteBroker.connect(
-                to(broker).withToken(() -> lasting(LONG)),
+                options.withToken(() -> lasting(LONG)),
                 ClientConfig.defaults().withTiming(timing));
         Consumer consumer = client.topic("orders").subscribe("billing")) {
       client.topic("orders").publish(Message.of("one"));

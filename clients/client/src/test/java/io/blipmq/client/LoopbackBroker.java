@@ -94,10 +94,15 @@ final class LoopbackBroker implements AutoCloseable {
 
   /** One that speaks TLS too. */
   static LoopbackBroker withTls(TlsConfig tls) {
+    return withTls(tls, Authenticator.OPEN);
+  }
+
+  static LoopbackBroker withTls(TlsConfig tls, Authenticator logins) {
     return new LoopbackBroker(
         Optional.empty(),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-        config -> config.withTls(tls));
+        config -> config.withTls(tls),
+        logins);
   }
 
   int port() {
