@@ -12,7 +12,7 @@ source "$repository/verification/scripts/broker.sh"
 peers=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/job-peers
 [[ -x $peers/bin/rq ]] ||
   micromamba create --yes --quiet --prefix "$peers" --channel conda-forge python=3.12 celery=5.6 rq redis-py
-[[ -d $peers/node_modules/bullmq ]] || npm install --silent --prefix "$peers" bullmq@5
+npm install --silent --prefer-offline --prefix "$peers" bullmq@6 ioredis@6
 [[ -d $repository/clients/node/node_modules ]] ||
   npm ci --silent --prefix "$repository/clients/node" --no-audit --no-fund
 npm run --silent --prefix "$repository/clients/node" prepack

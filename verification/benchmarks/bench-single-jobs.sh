@@ -10,7 +10,7 @@ set -euo pipefail
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 
 peers=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/job-peers-node
-[[ -d $peers/node_modules/bullmq ]] || npm install --silent --prefix "$peers" bullmq@5
+npm install --silent --prefer-offline --prefix "$peers" bullmq@6 ioredis@6
 package=$repository/clients/node
 [[ -d $package/node_modules ]] || npm ci --silent --prefix "$package" --no-audit --no-fund
 if [[ ! -f $package/dist/index.js || -n $(find "$package/src" -newer "$package/dist/index.js") ]]; then
