@@ -103,7 +103,7 @@ g1_flags="-XX:+UseG1GC -XX:G1HeapRegionSize=4m -XX:G1PeriodicGCInterval=60000"
 # Without these, G1 grows the heap to hundreds of megabytes of garbage to save a few collections.
 g1_flags="$g1_flags -XX:MaxGCPauseMillis=10 -XX:GCTimeRatio=1"
 # To meet its pause goal, G1 would shrink the young generation to one region. It would then pause all
-# the time, and promote messages that are about to be packed or freed.
+# the time, and promote messages that are about to be freed.
 young_flags="-XX:NewSize=32m -XX:SurvivorRatio=3"
 # Below 256 MiB, G1's tables and the optimizing compiler's work space would take too much of the memory.
 # The start-up cache stays at its own address there, which saves a private copy of 12 MB of it.

@@ -28,7 +28,7 @@ final class HeapHeadroom {
 
   private final LongSupplier heapBytes;
   private int rounds;
-  private long packedBytes;
+  private long historyBytes;
   private boolean unavailable;
 
   /** The option's usual value while the small one applies; otherwise null. */
@@ -38,11 +38,11 @@ final class HeapHeadroom {
     this.heapBytes = heapBytes;
   }
 
-  /** Notes the bytes of history that were packed or went into pages in a maintenance round. */
-  synchronized void packed(long bytes) {
-    packedBytes += bytes;
+  /** Notes the bytes of history that went into the ring in a maintenance round. */
+  synchronized void turnedOver(long bytes) {
+    historyBytes += bytes;
     boolean fast =
-        packedBytes
+        historyBytes
             >= heapBytes.getAsLong() / (usual == null ? HEAP_FRACTION : ENDING_HEAP_FRACTION);
     // A flood fills the heap within seconds, so it cannot wait for the tenth round.
     if (fast || rounds + 1 == ROUNDS) {
@@ -50,7 +50,7 @@ final class HeapHeadroom {
     }
     if (++rounds == ROUNDS) {
       rounds = 0;
-      packedBytes = 0;
+      historyBytes = 0;
     }
   }
 

@@ -108,7 +108,7 @@ final class RunningBroker implements BlipServer.Serving {
       Broker broker = open(config, storage.log());
       opened.add(broker);
       if (!process.embedded()) {
-        broker.enableHistoryPacking(HEADROOM::packed);
+        broker.enableHistoryRing(HEADROOM::turnedOver);
       }
       recovered.run();
       Keys keys = new Keys(config.keys(), process.logins().users(), process.logins().jwts());

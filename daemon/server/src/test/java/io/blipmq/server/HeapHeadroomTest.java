@@ -19,11 +19,11 @@ final class HeapHeadroomTest {
       var headroom = new HeapHeadroom(() -> 16_000);
       for (int bytes : new int[] {99, 100, 13, 12, 99}) {
         for (int round = 0; round < 10; round++) {
-          headroom.packed(bytes);
+          headroom.turnedOver(bytes);
         }
         System.out.print(jvm.getVMOption("MinHeapFreeRatio").getValue() + " ");
       }
-      headroom.packed(1_000);
+      headroom.turnedOver(1_000);
       System.out.print(jvm.getVMOption("MinHeapFreeRatio").getValue() + " ");
     }
   }

@@ -2,10 +2,10 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.core.topic.HistoryPagePool;
+import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.journal.SimulationThread;
 import io.blipmq.journal.SimulationTrace;
-import io.blipmq.journal.workload.PageWorkload;
+import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.Queue;
 import java.util.Set;
@@ -62,9 +62,7 @@ final class ClusterSimulationTest {
       assertThat(majoritiesRepaired)
           .as("histories with two repaired nodes")
           .hasValueGreaterThan(10);
-      assertThat(reached)
-          .contains(HistoryPagePool.Path.values())
-          .contains(PageWorkload.Path.values());
+      assertThat(reached).contains(HistoryRing.Path.values()).contains(RingWorkload.Path.values());
     }
   }
 

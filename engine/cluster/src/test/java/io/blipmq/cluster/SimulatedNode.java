@@ -175,8 +175,7 @@ final class SimulatedNode {
   private ClusterNode.Life begin(MessageLog log, Journal local) {
     Broker opened =
         Broker.open(brokerConfig, Optional.of(withCheckpointsOnRequest(log)), time.environment());
-    opened.enableHistoryPacking();
-    opened.historyPages().useFrom(0);
+    opened.enableHistoryRing();
     SimulationTrace.say("%s has a broker: %s", name, opened.recovered());
     if (random.nextInt(10) == 0) {
       opened.close();

@@ -49,7 +49,8 @@ import io.blipmq.core.runtime.TimerThread;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.HistoryPagePool;
+import io.blipmq.core.topic.HistoryBudget;
+import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.LogRoom;
 import io.blipmq.core.topic.MemoryBudget;
@@ -136,7 +137,8 @@ public final class Broker implements AutoCloseable {
             new TopicObservers<>(),
             new UnwrittenResults(),
             new EngineReclaimer(),
-            new HistoryPagePool(budget),
+            new HistoryBudget(config.historyLimitBytes()),
+            new HistoryRing(budget, config.historyLimitBytes(), environment),
             new LogRoom());
     this.registry =
         new Registry(
@@ -248,20 +250,25 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Packs the history in memory from now on. Late subscribers then get copies, so this is not for
-   * an embedded broker, which promises to keep the published objects.
+   * Lets busy topics keep their messages in the ring from now on. Subscribers then get copies, so
+   * this is not for an embedded broker, which promises to keep the published objects.
    */
-  public void enableHistoryPacking() {
-    enableHistoryPacking(bytes -> {});
+  public void enableHistoryRing() {
+    enableHistoryRing(bytes -> {});
   }
 
-  /** Also tells a listener, once a second, how many bytes were packed or went into pages. */
-  public void enableHistoryPacking(LongConsumer packed) {
-    maintenance.enableHistoryPacking(packed);
+  /** Also tells a listener, once a second, how many bytes went into the ring. */
+  public void enableHistoryRing(LongConsumer turnover) {
+    maintenance.reportRingTo(turnover);
+    services.historyRing().limit(Long.MAX_VALUE);
   }
 
-  public HistoryPagePool historyPages() {
-    return services.historyPages();
+  public HistoryRing historyRing() {
+    return services.historyRing();
+  }
+
+  public HistoryBudget historyBudget() {
+    return services.historyBudget();
   }
 
   /** Returns a view of the broker that checks this caller's permissions. */
@@ -803,7 +810,7 @@ public final class Broker implements AutoCloseable {
   public void checkInvariants() {
     subscriptions.all().forEach(Subscription::checkInvariants);
     TotalLag.checkInvariants(subscriptions.all());
-    services.historyPages().checkInvariants(topics.all());
+    services.historyBudget().checkInvariants(topics.all());
   }
 
   // ---- for this package

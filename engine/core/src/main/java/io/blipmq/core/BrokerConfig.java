@@ -26,6 +26,8 @@ import java.time.Duration;
  * @param retainedAllowanceBytes the memory that retained messages may take beyond the half of the
  *     limit that is for state
  * @param evictUnreadTopics whether small unread topics are deleted instead of refusing new state
+ * @param historyBytes the memory for the history of all topics without their own retention; 0 for
+ *     an eighth of the memory limit
  */
 public record BrokerConfig(
     SubscriptionSettings subscriptions,
@@ -38,7 +40,8 @@ public record BrokerConfig(
     long memoryLimitBytes,
     boolean createTopics,
     long retainedAllowanceBytes,
-    boolean evictUnreadTopics) {
+    boolean evictUnreadTopics,
+    long historyBytes) {
 
   public static final Duration DEFAULT_HISTORY_AGE = Duration.ofDays(7);
 
@@ -63,7 +66,7 @@ public record BrokerConfig(
   }
 
   /** Creates a configuration with no extra memory for retained messages. */
-  // style: takes all of the record's components except the last two
+  // style: takes all of the record's components except the last three
   public BrokerConfig(
       SubscriptionSettings subscriptions,
       int historyMessages,
@@ -85,7 +88,8 @@ public record BrokerConfig(
         memoryLimitBytes,
         createTopics,
         0,
-        false);
+        false,
+        0);
   }
 
   /**
@@ -106,7 +110,8 @@ public record BrokerConfig(
         memoryLimitBytes,
         createTopics,
         Math.max(0, most - memoryLimitBytes / 2),
-        evictUnreadTopics);
+        evictUnreadTopics,
+        historyBytes);
   }
 
   /** Returns what a partition without its own retention keeps in memory. */
@@ -114,6 +119,10 @@ public record BrokerConfig(
     return historyMessages == NO_HISTORY
         ? TopicRules.NO_HISTORY
         : new Retention(historyMessages, maxBytes, Duration.ZERO);
+  }
+
+  long historyLimitBytes() {
+    return historyBytes == 0 ? memoryLimitBytes / 8 : Math.min(historyBytes, memoryLimitBytes);
   }
 
   /** Returns the documented defaults with this memory limit. */
@@ -149,7 +158,8 @@ public record BrokerConfig(
         memoryLimitBytes,
         createTopics,
         retainedAllowanceBytes,
-        evictUnreadTopics);
+        evictUnreadTopics,
+        historyBytes);
   }
 
   public BrokerConfig withEvictUnreadTopics(boolean evict) {
@@ -164,7 +174,24 @@ public record BrokerConfig(
         memoryLimitBytes,
         createTopics,
         retainedAllowanceBytes,
-        evict);
+        evict,
+        historyBytes);
+  }
+
+  public BrokerConfig withHistoryBytes(long bytes) {
+    return new BrokerConfig(
+        subscriptions,
+        historyMessages,
+        historyAge,
+        maxDeadLetters,
+        defaultTtl,
+        dedupWindow,
+        maxMessageBytes,
+        memoryLimitBytes,
+        createTopics,
+        retainedAllowanceBytes,
+        evictUnreadTopics,
+        bytes);
   }
 
   public BrokerConfig withDedupWindow(Duration window) {
@@ -179,6 +206,7 @@ public record BrokerConfig(
         memoryLimitBytes,
         createTopics,
         retainedAllowanceBytes,
-        evictUnreadTopics);
+        evictUnreadTopics,
+        historyBytes);
   }
 }

@@ -12,11 +12,9 @@ import io.blipmq.core.registry.recovery.EngineNeeds;
 import io.blipmq.core.registry.recovery.LeaderNeeds;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.HistoryPacker;
 import io.blipmq.core.topic.MemoryPressure;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The engine's periodic round, once a second: it applies retention, drops expired messages,
@@ -38,7 +36,7 @@ final class Maintenance extends Timeout {
   private final Supervisor supervisor = new Supervisor("event=maintenance_failed");
   private final TopicRounds rounds = new TopicRounds();
   private final BusyLog busyLog = new BusyLog();
-  private volatile @Nullable HistoryPacker packer;
+  private volatile LongConsumer ringTurnover = bytes -> {};
   private volatile long startedNanos;
 
   Maintenance(
@@ -64,9 +62,8 @@ final class Maintenance extends Timeout {
     }
   }
 
-  void enableHistoryPacking(LongConsumer packed) {
-    packer = new HistoryPacker(registry.services(), packed);
-    registry.services().historyPages().enable();
+  void reportRingTo(LongConsumer listener) {
+    ringTurnover = listener;
   }
 
   private void schedule() {
@@ -89,10 +86,8 @@ final class Maintenance extends Timeout {
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
       attemptWriting(jumps::storeSweep);
-      HistoryPacker packing = packer;
-      if (packing != null) {
-        packing.endRound();
-      }
+      attempt(registry.services().historyBudget()::update);
+      attempt(() -> ringTurnover.accept(registry.services().historyRing().round()));
       attemptWriting(registry.services().reads().paced()::round);
       attemptWriting(registry.expiry()::round);
       attempt(registry.deadLetters()::round);
@@ -185,10 +180,6 @@ final class Maintenance extends Timeout {
     }
     topic.note();
     topic.partitions().forEach(partition -> partition.unloggedTail().round());
-    HistoryPacker packing = packer;
-    if (packing != null) {
-      topic.partitions().forEach(partition -> partition.packHistory(packing));
-    }
   }
 
   /** Returns false while a {@link LoneStart} leaves the log alone, unless it must free space. */

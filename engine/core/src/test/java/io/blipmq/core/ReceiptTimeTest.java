@@ -247,7 +247,8 @@ final class ReceiptTimeTest extends BacklogFixture {
             usual.memoryLimitBytes(),
             usual.createTopics(),
             usual.retainedAllowanceBytes(),
-            usual.evictUnreadTopics());
+            usual.evictUnreadTopics(),
+            0);
     engine = Engine.on(config, new MemoryLog());
     create(TopicOptions.defaults());
     publish("t", 0, 1);

@@ -25,7 +25,8 @@ final class RemovedLimitsPreviewTest extends BacklogFixture {
             usual.memoryLimitBytes(),
             usual.createTopics(),
             usual.retainedAllowanceBytes(),
-            usual.evictUnreadTopics());
+            usual.evictUnreadTopics(),
+            0);
     engine = Engine.on(config, new MemoryLog());
     engine.broker.admin().create("t", TopicOptions.defaults().withDefaultTtl(Duration.ofDays(7)));
     engine.reader("t", GROUP).close();

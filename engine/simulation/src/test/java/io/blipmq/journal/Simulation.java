@@ -156,8 +156,7 @@ final class Simulation implements SimulationWorld {
       try {
         broker = Broker.open(plan.broker(), Optional.of(journal), time.environment());
         if (life % 3 != 2) {
-          broker.enableHistoryPacking();
-          broker.historyPages().useFrom(0);
+          broker.enableHistoryRing();
         }
         SimulationTrace.say("life %d: %s", life, broker.recovered());
         troubled = !calm && !plan.calm();

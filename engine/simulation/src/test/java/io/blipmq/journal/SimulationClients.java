@@ -8,8 +8,8 @@ import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
 import io.blipmq.journal.workload.OneTimeTopicWorkload;
-import io.blipmq.journal.workload.PageWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
+import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
@@ -100,8 +100,8 @@ public final class SimulationClients {
     } else if (extra == 4) {
       add(new AgingWorkload(world, random, "short", SHORT_SPAN));
     }
-    if (extra >= 4 && PageWorkload.reachesPages(world)) {
-      add(new PageWorkload(world, random));
+    if (extra >= 4 && RingWorkload.reachesRing(world)) {
+      add(new RingWorkload(world, random));
     }
   }
 

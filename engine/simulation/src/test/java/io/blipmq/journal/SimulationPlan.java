@@ -92,6 +92,7 @@ record SimulationPlan(
     return Configs.with(defaults, Map.of("historyMessages", 50, "historyAge", historyAge))
         .withSubscriptions(
             Configs.with(defaults.subscriptions(), "recordsQos0Offsets", steps % 2 == 0))
+        .withHistoryBytes(steps % 3 == 0 ? 24 << 10 : 0)
         .withDedupWindow(SimulationWorld.DEDUP_WINDOW);
   }
 }

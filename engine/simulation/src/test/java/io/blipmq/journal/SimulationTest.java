@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.TailPath;
 import io.blipmq.core.registry.MemoryReclaimer.Stage;
-import io.blipmq.core.topic.HistoryPagePool;
+import io.blipmq.core.topic.HistoryBudget;
+import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.core.topic.SharedPages;
-import io.blipmq.journal.workload.PageWorkload;
+import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.List;
 import java.util.Map;
@@ -64,8 +65,9 @@ final class SimulationTest {
                 Stage.values(),
                 TailPath.values(),
                 SharedPages.Path.values(),
-                HistoryPagePool.Path.values(),
-                PageWorkload.Path.values())
+                HistoryBudget.Path.values(),
+                HistoryRing.Path.values(),
+                RingWorkload.Path.values())
             .flatMap(Stream::of)
             .filter(path -> !UNREACHABLE.contains(path))
             .toList();

@@ -36,7 +36,7 @@ public final class Interleavings {
   /** Shorter than the client's heartbeat, which could hide a lost wake-up. */
   private static final Duration PATIENCE = Duration.ofSeconds(6);
 
-  /** So many schedules must reach all of {@link PageRace#PATHS}. */
+  /** So many schedules must reach all of {@link RingRace#PATHS}. */
   private static final int COVERING_SCHEDULES = 60;
 
   private final Set<Enum<?>> reached = ConcurrentHashMap.newKeySet();
@@ -81,8 +81,8 @@ public final class Interleavings {
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> System.err.println("last seed: " + schedules.seed)));
     boolean passed = new TestRunner(config).run() == null;
-    if (passed && count >= COVERING_SCHEDULES && !schedules.reached.containsAll(PageRace.PATHS)) {
-      System.err.println("the races reached " + schedules.reached + ", not " + PageRace.PATHS);
+    if (passed && count >= COVERING_SCHEDULES && !schedules.reached.containsAll(RingRace.PATHS)) {
+      System.err.println("the races reached " + schedules.reached + ", not " + RingRace.PATHS);
       passed = false;
     }
     System.exit(passed ? 0 : 1);
@@ -112,7 +112,7 @@ public final class Interleavings {
       new TailRace(seed).run();
     }
     if (seed % SEEDS_PER_RACE == 2) {
-      new PageRace(seed, reached).run();
+      new RingRace(seed, reached).run();
     }
     if (!Programs.isSelected(program)) {
       return Unit.INSTANCE;

@@ -225,6 +225,13 @@ final class ConfigKeys {
           1_024,
           "The number of recent messages that a topic keeps in memory for future subscriptions."
               + " 0 leaves only the [limit in bytes](topics.md#history).");
+  static final ConfigKey<Long> HISTORY_BYTES =
+      key(
+          "queues.history_bytes",
+          number(0, 1L << 44),
+          0L,
+          "The memory for the [history](topics.md#history) of all topics together. It is part of"
+              + " the memory limit. 0 means an eighth of that limit.");
   static final ConfigKey<Boolean> HISTORY_IN_MEMORY =
       key(
           "queues.history_in_memory",

@@ -437,6 +437,7 @@ final class ConfigLoader {
                 get(MAX_MESSAGE_SIZE_BYTES),
                 limit == 0 ? half : limit,
                 get(AUTO_CREATE_TOPICS))
+            .withHistoryBytes(get(ConfigKeys.HISTORY_BYTES))
             .withEvictUnreadTopics(get(ConfigKeys.EVICT_UNREAD_TOPICS));
     return limit == 0 ? config.withRoomForRetained() : config;
   }

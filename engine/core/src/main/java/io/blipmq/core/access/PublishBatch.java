@@ -100,7 +100,7 @@ final class PublishBatch {
   /** Loads the memory of its partitions, if there are several. */
   void prefetch() {
     if (runs() > 1) {
-      prefetched = PartitionPrefetch.load(partitions, messages.get(0).size());
+      prefetched = PartitionPrefetch.load(partitions);
     }
   }
 

@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the partition's writer under its lock. A reader may look at slots below the
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
  * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}. After
- * that, only {@link #leavePages}, {@link #pack} and {@link #deflate} change a slot, and a reader
- * gets an equal message from any of its values.
+ * that, a slot changes only when its message moves out of the {@link HistoryRing}, and a reader
+ * gets an equal message from either place.
  *
  * <p>A reader that starts reading from memory must first announce its chunk (return it from {@link
  * PartitionReader#chunk}), and then check under the partition's lock that the chunk has not been
  * cut off meanwhile. {@code ReadersInMotionTest} hangs without that check. Reserving the place
  * until the reader arrives would leak memory if it never does.
  *
- * <p>A chunk's pages are recycled when it is cut off. A reader that announces nothing takes each
- * chunk from a {@link ReadPosition}, and the pages of such a chunk are left to the collector
- * instead. So only an announced reader, or one that holds the partition's lock, may read the
- * messages of the {@link #next} chunk.
+ * <p>A chunk's records in the ring are released when it is cut off. A reader that announces nothing
+ * takes each chunk from a {@link ReadPosition}, and such a chunk keeps its messages instead. So
+ * only an announced reader, or one that holds the partition's lock, may read the messages of the
+ * {@link #next} chunk.
  */
 public final class Chunk {
-  private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(Object[].class);
+  private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(Message[].class);
 
   /** A page is split into chunks at gaps of more than this many offsets. */
   private static final int LARGEST_HOLE = 16;
@@ -57,28 +57,22 @@ public final class Chunk {
   /** Whether the chunk has QoS 1 messages, which the log would have too. */
   boolean loggable;
 
-  /** Whether any of its messages has been copied, into a page or a run. */
-  boolean packed;
-
   /** When its newest message became visible, or a later time; 0 until the chunk has ended. */
   long endedMillis;
 
   /** Whether a reader may hold this chunk without announcing it. */
   private volatile boolean lent;
 
-  /**
-   * Each slot holds a {@link Message}, or the {@link PackedMessages} that contain it. It is null if
-   * it is empty, or its message is in {@code paged}.
-   */
-  private final @Nullable Object[] messages;
+  /** A slot is null if it is empty, or its message is in the ring. */
+  private final @Nullable Message[] messages;
 
-  /** Null while none of its messages is in pages. */
-  private volatile @Nullable PagedMessages paged;
+  /** Null while none of its messages is in the ring. */
+  private volatile @Nullable RingSlots ringSlots;
 
   private long @Nullable [] deadlines;
 
-  /** {@link SlotNumbers}, {@link PackedNumbers} once the chunk is packed, or null if all are 0. */
-  private @Nullable Object arrivals;
+  /** Null while all are 0. */
+  private @Nullable SlotNumbers arrivals;
 
   Chunk(long base, int size, long countBefore, long bytesBefore, long droppableBefore) {
     this.base = base;
@@ -86,7 +80,7 @@ public final class Chunk {
     this.countBefore = countBefore;
     this.bytesBefore = bytesBefore;
     this.droppableBefore = droppableBefore;
-    this.messages = new @Nullable Object[size];
+    this.messages = new @Nullable Message[size];
   }
 
   /** Returns an empty chunk that never gets a successor. */
@@ -130,31 +124,32 @@ public final class Chunk {
   }
 
   /**
-   * The message, or null where a publish failed after its offset was taken. This may inflate packed
-   * payloads; the methods for a message's other properties never do.
+   * The message, or null where a publish failed after its offset was taken. This may copy it from
+   * the ring; the methods for a message's other properties never do.
    */
   public @Nullable Message message(long offset) {
     int slot = (int) (offset - base);
     Object stored = stored(slot);
-    if (stored == null || stored instanceof Message) {
+    if (!(stored instanceof RingSlots copies)) {
       return (Message) stored;
     }
-    Message copy = ((CopiedMessages) stored).message(slot);
-    if (copy == null && SLOT.getAcquire(messages, slot) == null) {
+    Message copy = copies.message(slot);
+    // A message that moves fills its slot before its page is recycled.
+    Message message = copy == null ? (Message) SLOT.getAcquire(messages, slot) : copy;
+    if (message == null) {
       throw new IllegalStateException("offset " + offset + " was read after it had left memory");
     }
-    // A message that moves fills its slot before its page is freed.
-    return copy == null ? message(offset) : copy;
+    return message;
   }
 
-  /** Returns a slot's {@link Message}, the {@link CopiedMessages} that contain it, or null. */
+  /** Returns a slot's {@link Message}, the {@link RingSlots} that contain it, or null. */
   private @Nullable Object stored(int slot) {
-    Object stored = SLOT.getAcquire(messages, slot);
-    if (stored != null) {
-      return stored;
+    Message message = (Message) SLOT.getAcquire(messages, slot);
+    if (message != null) {
+      return message;
     }
-    PagedMessages pages = paged;
-    return pages != null && pages.has(slot) ? pages : SLOT.getAcquire(messages, slot);
+    RingSlots copies = ringSlots;
+    return copies != null && copies.has(slot) ? copies : (Message) SLOT.getAcquire(messages, slot);
   }
 
   /** Whether a slot has a message. */
@@ -169,7 +164,7 @@ public final class Chunk {
     if (stored instanceof Message message) {
       return message.createdMillis();
     }
-    return stored instanceof CopiedMessages copies ? copies.createdMillis(slot) : 0;
+    return stored instanceof RingSlots copies ? copies.createdMillis(slot) : 0;
   }
 
   /** Returns when a message became visible; 0 for an empty slot. */
@@ -179,7 +174,7 @@ public final class Chunk {
     if (stored instanceof Message message) {
       return message.visibleMillis();
     }
-    return stored instanceof CopiedMessages copies ? copies.receivedMillis(slot) : 0;
+    return stored instanceof RingSlots copies ? copies.receivedMillis(slot) : 0;
   }
 
   /** Returns {@link Message#memoryBytes} of a message; 0 for an empty slot. */
@@ -189,7 +184,7 @@ public final class Chunk {
     if (stored instanceof Message message) {
       return message.memoryBytes();
     }
-    return stored instanceof CopiedMessages copies ? copies.memoryBytes(slot) : 0;
+    return stored instanceof RingSlots copies ? copies.memoryBytes(slot) : 0;
   }
 
   /** Whether a slot has a message of QoS 1. */
@@ -197,62 +192,12 @@ public final class Chunk {
     int slot = (int) (offset - base);
     Object stored = stored(slot);
     return (stored instanceof Message message && message.qos() == QoS.AT_LEAST_ONCE)
-        || (stored instanceof CopiedMessages copies && copies.qos(slot) == QoS.AT_LEAST_ONCE);
+        || (stored instanceof RingSlots copies && copies.qos(slot) == QoS.AT_LEAST_ONCE);
   }
 
   /** Whether a slot has a message of QoS 0. */
   boolean isAtMostOnce(long offset) {
     return has(offset) && !isAtLeastOnce(offset);
-  }
-
-  /**
-   * Packs this chunk's part of a range of visible offsets. Requires the partition's lock.
-   *
-   * @return the bytes of payload that were packed
-   */
-  int pack(long from, long to) {
-    packed = true;
-    if (to >= end && paged == null && arrivals instanceof SlotNumbers all) {
-      arrivals = new PackedNumbers(all.toArray(messages.length), (int) (end - base));
-    }
-    return PackedMessages.pack(
-        messages, (int) (Math.max(from, base) - base), (int) (Math.min(to, end) - base));
-  }
-
-  /** Moves the messages before a visible offset out of pages. Requires the partition's lock. */
-  void leavePages(long to) {
-    PagedMessages pages = paged;
-    if (pages != null) {
-      pages.moveOut((int) (Math.min(to, end) - base), this);
-      dropIfEmpty(pages);
-    }
-  }
-
-  private void dropIfEmpty(PagedMessages pages) {
-    if (pages.isEmpty()) {
-      pages.freeBefore(pages.end());
-      paged = null;
-    }
-  }
-
-  /**
-   * Deflates the runs that {@link #pack} has made in a range, which must end within this chunk.
-   * Needs no lock, because it replaces only the slots that still hold the plain run.
-   */
-  void deflate(long from, long to, PayloadDeflater deflater) {
-    int slot = (int) (Math.max(from, base) - base);
-    while (slot < to - base) {
-      if (messages[slot] instanceof PackedMessages run) {
-        PackedMessages previous =
-            slot > 0 && messages[slot - 1] instanceof PackedMessages before ? before : null;
-        PackedMessages deflated = run.deflate(deflater, previous);
-        for (; slot < run.endSlot(); slot++) {
-          SLOT.compareAndSet(messages, slot, run, deflated);
-        }
-      } else {
-        slot++;
-      }
-    }
   }
 
   /** Returns when the message's TTL ends, on the monotonic clock; 0 for never. */
@@ -279,22 +224,20 @@ public final class Chunk {
   /** The message's number by the {@link ArrivalClock}; 0 if it has none. */
   public long arrival(long offset) {
     int slot = (int) (offset - base);
-    PagedMessages pages = paged;
-    if (pages != null && pages.has(slot)) {
-      return pages.arrival(slot);
+    RingSlots copies = ringSlots;
+    if (copies != null && copies.has(slot)) {
+      return copies.arrival(slot);
     }
-    Object all = arrivals;
-    if (all instanceof SlotNumbers plain) {
-      return plain.get(slot);
-    }
-    return all instanceof PackedNumbers numbers ? numbers.get(slot) : 0;
+    SlotNumbers all = arrivals;
+    return all == null ? 0 : all.get(slot);
   }
 
-  /** Sets the number of a message that is not visible yet, or is still in its pages. */
+  /** Sets the number of a message that is not visible yet, or is still in the ring. */
   void putArrival(long offset, long arrival) {
-    if (arrivals == null && arrival != 0) {
+    SlotNumbers all = arrivals;
+    if (all == null && arrival != 0) {
       arrivals = SlotNumbers.of(messages.length, (int) (offset - base), arrival);
-    } else if (arrivals instanceof SlotNumbers all) {
+    } else if (all != null) {
       SlotNumbers updated = all.with(messages.length, (int) (offset - base), arrival);
       // Readers use this object for every message, and a write would evict it from their caches.
       if (updated != all) {
@@ -357,47 +300,24 @@ public final class Chunk {
     Chunk following = Objects.requireNonNull(next);
     following.previous = null;
     next = this;
-    PagedMessages pages = paged;
-    if (pages != null && !lent) {
-      pages.freeBefore(pages.end());
-    } else if (pages != null) {
-      pages.abandon();
-      Blocking.reached(HistoryPagePool.Path.CUT_OFF_LENT_PAGES);
+    RingSlots copies = ringSlots;
+    if (copies != null && !lent) {
+      copies.release();
+    } else if (copies != null) {
+      Blocking.reached(HistoryRing.Path.CUT_OFF_LENT_RECORDS);
     }
     return following;
   }
 
-  boolean hasPages() {
-    return paged != null;
+  boolean isInRing() {
+    return ringSlots != null;
   }
 
-  /** Keeps its pages from being recycled when it is cut off. */
+  /** Keeps its messages readable after it is cut off. */
   void lend() {
     if (!lent) {
       lent = true;
     }
-  }
-
-  /** Notes that it gets no more messages. Requires the partition's lock. */
-  void sealPages() {
-    PagedMessages pages = paged;
-    if (pages != null) {
-      pages.seal();
-    }
-  }
-
-  /** Leaves its pages to the collector. Requires the partition's lock. */
-  void abandonPages() {
-    PagedMessages pages = paged;
-    if (pages != null) {
-      pages.abandon();
-    }
-  }
-
-  /** See {@link HistoryPages#uncountedBytes}. Requires the partition's lock. */
-  long uncountedPageBytes() {
-    PagedMessages pages = paged;
-    return pages == null ? 0 : pages.uncountedBytes();
   }
 
   /** Whether this chunk has been removed from the chain. Requires the partition's lock. */
@@ -430,17 +350,12 @@ public final class Chunk {
       return 0;
     }
     int slot = (int) (offset - base);
-    PagedMessages pages = paged;
-    if (pages != null) {
-      return pages.prefetchEntry(slot);
+    RingSlots copies = ringSlots;
+    if (copies != null) {
+      return copies.prefetch(slot);
     }
-    long arrival = arrivals instanceof SlotNumbers all ? all.get(slot) : 0;
-    return arrival + (messages[slot] == null ? 0 : 1);
-  }
-
-  long prefetchPage(int payloadBytes) {
-    PagedMessages pages = paged;
-    return pages == null ? 0 : pages.prefetch(payloadBytes);
+    SlotNumbers all = arrivals;
+    return (all == null ? 0 : all.get(slot)) + (messages[slot] == null ? 0 : 1);
   }
 
   int size() {
@@ -450,36 +365,35 @@ public final class Chunk {
   /** Fills or empties a slot that is not visible. */
   void put(long offset, @Nullable Message message, long deadlineNanos) {
     int slot = (int) (offset - base);
-    PagedMessages pages = paged;
-    if (pages != null) {
-      pages.clear(slot);
-      dropIfEmpty(pages);
+    RingSlots copies = ringSlots;
+    if (copies != null) {
+      copies.clear(slot);
     }
     messages[slot] = message;
     putDeadline(offset, deadlineNanos);
   }
 
-  /** Like {@link #put} for an empty slot, but stores a copy in pages; false if it does not fit. */
+  /** Fills an empty slot with a copy in the ring; false if that does not fit. */
   boolean putCopy(
-      long offset, Message message, long deadlineNanos, long arrival, HistoryPagePool pool) {
-    PagedMessages known = paged;
-    PagedMessages pages =
-        known == null ? new PagedMessages(pool, messages.length, message.createdMillis()) : known;
-    if (!pages.append((int) (offset - base), message, arrival)) {
-      return false;
+      long offset, Message message, long arrival, HistoryRing ring, PartitionLock lock) {
+    RingSlots known = ringSlots;
+    RingSlots copies = known == null ? new RingSlots(ring, lock, this, message, arrival) : known;
+    boolean fits = copies.append((int) (offset - base), message, arrival);
+    if (fits && known == null) {
+      ringSlots = copies;
     }
-    if (known == null) {
-      paged = pages;
-      packed = true;
-    }
-    putDeadline(offset, deadlineNanos);
-    return true;
+    return fits;
   }
 
-  /** Takes a message over from its pages. */
+  /** Takes a message over from the ring. */
   void fill(int slot, Message message, long arrival) {
     putArrival(base + slot, arrival);
     SLOT.setRelease(messages, slot, message);
+  }
+
+  /** Notes that it has taken over all of them. */
+  void leftRing() {
+    ringSlots = null;
   }
 
   void putDeadline(long offset, long deadlineNanos) {

@@ -22,7 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param observers wakes the callers that wait for a job or a key
  * @param unwritten the results of jobs that wait for room in the log
  * @param reclaimer frees memory when the budget is short
- * @param historyPages the pages for the history of busy topics
+ * @param historyBudget divides the memory for history
+ * @param historyRing holds the small messages of many busy topics
  * @param logRoom lets publishers wait while the log frees space
  */
 public record EngineServices(
@@ -39,7 +40,8 @@ public record EngineServices(
     TopicObservers<Partition> observers,
     UnwrittenResults unwritten,
     Reclaimer reclaimer,
-    HistoryPagePool historyPages,
+    HistoryBudget historyBudget,
+    HistoryRing historyRing,
     LogRoom logRoom) {
 
   /** The monotonic clock, in nanoseconds. */

@@ -13,11 +13,8 @@ public final class PartitionPrefetch {
 
   /**
    * Returns a meaningless number, which the caller must store so that the compiler keeps the loads.
-   *
-   * @param payloadBytes the likely size of the payloads
    */
-  public static long load(List<Partition> all, int payloadBytes) {
-    int length = Math.min(payloadBytes, PackedMessages.MAX_PAYLOAD_BYTES);
+  public static long load(List<Partition> all) {
     long sum = 0;
     // Each loop follows the references that the one before it has loaded.
     for (int i = 0; i < all.size(); i++) {
@@ -25,9 +22,6 @@ public final class PartitionPrefetch {
     }
     for (int i = 0; i < all.size(); i++) {
       sum += all.get(i).prefetchTheirParts();
-    }
-    for (int i = 0; i < all.size(); i++) {
-      sum += all.get(i).lastChunk().prefetchPage(length);
     }
     return sum;
   }

@@ -29,10 +29,9 @@
  * visible. A partition's lock covers only its writers; readers do not take it. A thread that holds
  * it never calls a subscription, but a subscription may take it while holding its own.
  *
- * <p>In a flood, one of many busy partitions copies its small messages into {@code PagedMessages},
- * on recycled pages. History that every reader has passed becomes {@code PackedMessages}: the
- * {@code HistoryPacker} packs and deflates it on the timer thread, and any thread unpacks it. The
- * subpackages {@code delay}, {@code schedule} and {@code table} build on this one.
+ * <p>All histories in memory share the {@code HistoryBudget}. One of many busy partitions copies
+ * its small messages into the {@code HistoryRing}, and any thread copies them back. The subpackages
+ * {@code delay}, {@code schedule} and {@code table} build on this one.
  */
 @NullMarked
 package io.blipmq.core.topic;

@@ -44,6 +44,12 @@ class MemoryReclaimerTest {
     engine = journaled ? engine : Engine.inMemory(CONFIG);
   }
 
+  /** Lets history fill the memory, so that only the order of giving way shortens it. */
+  private void openWithLongHistory(boolean journaled) {
+    BrokerConfig config = CONFIG.withHistoryBytes(LIMIT);
+    engine = journaled ? Engine.on(config, new MemoryLog()) : Engine.inMemory(config);
+  }
+
   private void publish(String topic, int bytes, QoS qos) {
     engine.publish(topic, Message.builder(new byte[bytes]).qos(qos).build()).confirmed();
   }
@@ -87,7 +93,7 @@ class MemoryReclaimerTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void historyGivesWayGraduallyAndAPromptReaderLosesNothing(boolean journaled) {
-    open(journaled);
+    openWithLongHistory(journaled);
     publishToEach("quiet/", 5, 400, QoS.AT_MOST_ONCE);
     Reader prompt = engine.setReader("", "home/#");
     long lowest = Long.MAX_VALUE;
@@ -109,6 +115,7 @@ class MemoryReclaimerTest {
 
   @Test
   void historyKeepsItsLengthWhileThereIsRoom() {
+    openWithLongHistory(true);
     for (int round = 0; round < 100; round++) {
       publishToEach("home/", 50, 400, QoS.AT_MOST_ONCE);
       engine.advance(Duration.ofSeconds(1));
@@ -161,6 +168,7 @@ class MemoryReclaimerTest {
   @ParameterizedTest
   @CsvSource({"5, 55", "10, 70", "20, 70"})
   void onlyTheSlowestReaderLosesMessagesAndOnlyItsOldest(int cameras, int keptPercent) {
+    openWithLongHistory(true);
     Reader stalled = engine.setReader("", "camera/#");
     Reader slow = engine.setReader("", "sensor");
     Reader prompt = engine.setReader("", "camera/#");

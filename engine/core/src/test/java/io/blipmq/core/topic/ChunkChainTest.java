@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class ChunkChainTest {
   @Test
   void keepsNothingThatNobodyReads() {
-    ChunkChain chain = new ChunkChain(0);
+    ChunkChain chain = new ChunkChain(0, new PartitionLock());
     WeakReference<Chunk> first = new WeakReference<>(chain.tail());
     for (int i = 0; i < 1_000; i++) {
       chain.put(Message.of("m"), 0, 0);

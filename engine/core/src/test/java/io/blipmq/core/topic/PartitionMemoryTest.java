@@ -2,7 +2,6 @@ package io.blipmq.core.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.WhenFull;
@@ -12,64 +11,14 @@ import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.testkit.Configs;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How much of a partition stays in memory, and which part of that is packed. */
+/** How much of a partition stays in memory. */
 final class PartitionMemoryTest extends MemoryFixture {
-  private final List<Message> sent = new ArrayList<>();
-
   private Chunk chunkAt(long offset) {
     return partition("t").resume(offset).chunk();
-  }
-
-  /** Publishes, packs once, and returns the offsets that this has packed. */
-  private List<Integer> publishAndPack(int count) {
-    for (int i = 0; i < count; i++) {
-      sent.add(message(200, QOS0));
-      engine.publish("t", sent.getLast()).confirmed();
-    }
-    List<Integer> packed = new ArrayList<>(unpacked());
-    partition("t").packHistory(new HistoryPacker(engine.services(), _ -> {}));
-    packed.removeAll(unpacked());
-    return packed;
-  }
-
-  /** Messages are equal by identity, and a packed message comes back as a copy. */
-  private List<Integer> unpacked() {
-    return IntStream.range((int) partition("t").firstKept(), sent.size())
-        .filter(offset -> sent.get(offset).equals(chunkAt(offset).message(offset)))
-        .boxed()
-        .toList();
-  }
-
-  @Test
-  void aRoundPacksBetweenFourAnd256Messages() {
-    assertThat(publishAndPack(3)).isEmpty();
-    assertThat(publishAndPack(1)).containsExactly(0, 1, 2, 3);
-    assertThat(publishAndPack(3)).isEmpty();
-    assertThat(publishAndPack(293)).hasSize(256).startsWith(4);
-    assertThat(publishAndPack(0)).hasSize(40).startsWith(260);
-  }
-
-  @Test
-  void unreadMessagesAreNotPacked() {
-    Reader reader = reader("t");
-    assertThat(publishAndPack(10)).isEmpty();
-    reader.poll(5);
-    assertThat(publishAndPack(0)).containsExactly(0, 1, 2, 3, 4);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0, 257, 256", "1, 256, 255", "1, 257, 0"})
-  void aHistoryThatAFloodReplacesIsNotPacked(int replaced, int published, int packed) {
-    engine = Engine.inMemory(Configs.with(engine.config, "historyMessages", published - replaced));
-    assertThat(publishAndPack(10)).hasSize(10);
-    assertThat(publishAndPack(published)).hasSize(packed);
   }
 
   @ParameterizedTest

@@ -13,7 +13,7 @@ import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.TailLimits;
 import io.blipmq.core.topic.DeliverySource;
-import io.blipmq.core.topic.HistoryPagePool.Path;
+import io.blipmq.core.topic.HistoryRing.Path;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import java.time.Instant;
@@ -28,23 +28,24 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Publishers fill pages, while the maintenance round moves messages out of them, eviction recycles
- * them, and a subscriber, a tail and scans read them. Each payload names its topic and offset. A
- * subscriber must get every message, and a scan must skip only what has left the history.
+ * Publishers fill a small ring, which wraps, while eviction releases its records, and a subscriber,
+ * a tail and scans read them. Each payload names its topic and offset. A subscriber must get every
+ * message, and a scan must skip only what has left the history.
  */
-final class PageRace {
+final class RingRace {
   /** The paths that a few races must reach between them. */
   static final Set<Enum<?>> PATHS =
       Set.of(
           Path.RECYCLED_PAGE,
-          Path.MOVED_OUT_OF_PAGE,
-          Path.CUT_OFF_LENT_PAGES,
+          Path.MOVED_OUT_OF_RING,
+          Path.CUT_OFF_LENT_RECORDS,
           TailPath.DELIVERED_FROM_TAIL);
 
   private static final int TOPICS = 4;
   private static final int BEFORE = 6;
   private static final int EACH = 14;
-  private static final int LIMIT_DIVISOR = 64;
+  private static final int LIMIT_DIVISOR = 1_024;
+  private static final int RING_BYTES = 12 << 10;
 
   private final AtomicLong nanos = new AtomicLong(1);
   private final Broker broker;
@@ -53,7 +54,7 @@ final class PageRace {
   private final CompletableFuture<Void> survived = new CompletableFuture<>();
 
   /** Creates a race that adds the paths that it reaches to a thread-safe set. */
-  PageRace(long seed, Set<Enum<?>> reached) {
+  RingRace(long seed, Set<Enum<?>> reached) {
     this.reached = reached;
     random = new Random(seed * 0x9E3779B97F4A7C15L);
     var environment =
@@ -69,13 +70,12 @@ final class PageRace {
             BrokerConfig.defaults(64 << 20),
             Optional.empty(),
             environment.withTails(new TailLimits(0, 0)));
-    broker.enableHistoryPacking();
-    broker.historyPages().useFrom(0);
+    broker.historyRing().limit(RING_BYTES);
   }
 
   void run() {
     publish(0, TOPICS, 0, BEFORE - 3);
-    // This round finds the topics busy, and turns their pages on.
+    // This round finds the topics busy, and turns the ring on.
     round();
     publish(0, TOPICS, BEFORE - 3, BEFORE);
     List<Runnable> parts =

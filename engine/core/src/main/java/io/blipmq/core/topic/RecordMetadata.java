@@ -6,24 +6,31 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.Varints;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
- * Encodes a message's key and headers for {@link PackedMessages}. Stateless.
+ * Encodes a message's TTL, key and headers for {@link RingSlots}. Stateless.
  *
  * <pre>
- *   2 × headers, + 1 with a key │ key │ name │ value │ name │ value …
+ *   TTL │ 2 × headers, + 1 with a key │ key │ name │ value │ name │ value …
  *   each text: 2 × length, + 1 if wide │ one byte for each character, or two if wide
  * </pre>
  *
  * <p>Numbers are varints. Unlike UTF-8, this keeps unpaired surrogates, and never takes more than
  * {@link Message#memoryBytes} counts.
  */
-final class PackedMetadata {
-  private PackedMetadata() {}
+final class RecordMetadata {
+  private RecordMetadata() {}
 
-  static void write(Message message, ByteBuffer out) {
+  static boolean isNeeded(Message message) {
+    return message.ttlMillis() != 0 || message.keyOrNull() != null || message.headers().size() > 0;
+  }
+
+  static byte[] of(Message message) {
+    ByteBuffer out = ByteBuffer.allocate(message.memoryBytes() - message.size());
     String key = message.keyOrNull();
     Headers headers = message.headers();
+    Varints.put(out, message.ttlMillis());
     Varints.put(out, 2L * headers.size() + (key == null ? 0 : 1));
     if (key != null) {
       writeText(key, out);
@@ -32,6 +39,7 @@ final class PackedMetadata {
       writeText(headers.name(i), out);
       writeText(headers.value(i), out);
     }
+    return Arrays.copyOf(out.array(), out.position());
   }
 
   private static void writeText(String text, ByteBuffer out) {
@@ -50,15 +58,19 @@ final class PackedMetadata {
     }
   }
 
-  /** Reads a key and headers, and copies the rest of the buffer as the payload. */
+  /** Reads the metadata, and copies the rest of the buffer as the payload. */
   static Message.Builder read(ByteBuffer in) {
+    long ttlMillis = Varints.get(in);
     int shape = (int) Varints.get(in);
     String key = shape % 2 == 0 ? null : readText(in);
     String[] pairs = new String[shape / 2 * 2];
     for (int i = 0; i < pairs.length; i++) {
       pairs[i] = readText(in);
     }
-    return Message.builder(readBytes(in, in.remaining())).key(key).headers(Headers.ofPairs(pairs));
+    return Message.builder(readBytes(in, in.remaining()))
+        .ttlMillis(ttlMillis)
+        .key(key)
+        .headers(Headers.ofPairs(pairs));
   }
 
   private static String readText(ByteBuffer in) {

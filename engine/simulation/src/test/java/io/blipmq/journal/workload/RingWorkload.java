@@ -1,7 +1,7 @@
 package io.blipmq.journal.workload;
 
-import static io.blipmq.core.topic.HistoryPagePool.Path.ABANDONED_PAGE;
-import static io.blipmq.core.topic.HistoryPagePool.Path.FREED_PAGE;
+import static io.blipmq.core.topic.HistoryRing.Path.ABANDONED_RECORDS;
+import static io.blipmq.core.topic.HistoryRing.Path.RELEASED_RECORDS;
 
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
@@ -33,11 +33,11 @@ import java.util.TreeMap;
 
 /**
  * Publishes to several topics in turn through a {@link PublishBatcher}, so that their history goes
- * into recycled pages. Every reader must get the message that was published at that topic and
- * offset, with all its properties. A scan must find every confirmed message that is in memory, and
- * a subscriber must skip none unless memory was short.
+ * into the ring. Every reader must get the message that was published at that topic and offset,
+ * with all its properties. A scan must find every confirmed message that is in memory, and a
+ * subscriber must skip none unless memory was short.
  */
-public final class PageWorkload implements SimulationWorkload, PublishBatcher.Owner {
+public final class RingWorkload implements SimulationWorkload, PublishBatcher.Owner {
   private static final List<String> TOPICS = List.of("page/0", "page/1", "page/2", "page/3");
   private static final int MAX_READERS = 3;
   private static final int MAX_ROUNDS = 16;
@@ -54,11 +54,11 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
 
   private final List<Reader> readers = new ArrayList<>();
 
-  /** The events that must meet pages. */
+  /** The events that must meet the ring. */
   public enum Path {
-    PURGED_PAGES,
-    DELETED_PAGES,
-    EVICTED_PAGES
+    PURGED_RECORDS,
+    DELETED_RECORDS,
+    EVICTED_RECORDS
   }
 
   private static final class Sent {
@@ -85,14 +85,14 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
     }
   }
 
-  public PageWorkload(SimulationWorld world, Random random) {
+  public RingWorkload(SimulationWorld world, Random random) {
     this.world = world;
     this.random = random;
     this.maxPadding = random.nextBoolean() ? 200 : 1_100;
   }
 
   /** Returns whether the history's limits are so small that a few topics count as many. */
-  public static boolean reachesPages(SimulationWorld world) {
+  public static boolean reachesRing(SimulationWorld world) {
     return world.time().environment().limitDivisor() > 1;
   }
 
@@ -105,10 +105,10 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
     actions.add(1, this::unsubscribe);
     actions.add(1, () -> world.advance(Duration.ofSeconds(1)));
     actions.add(1, () -> purge(anyTopic()));
-    actions.always(1, this::purgeFreshPages);
+    actions.always(1, this::purgeFreshRecords);
     actions.add(1, () -> delete(anyTopic()));
     actions.add(1, this::squeeze);
-    actions.add(1, this::moveThreshold);
+    actions.add(1, this::resizeRing);
     actions.always(1, () -> world.whileClusterIsFull(() -> publish(QoS.AT_LEAST_ONCE)));
   }
 
@@ -150,7 +150,7 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
 
   private void publish(QoS qos) {
     boolean listens = qos == QoS.AT_LEAST_ONCE || random.nextBoolean();
-    SimulationTrace.say("pages: publish from message %d on, %s", sent.size(), qos);
+    SimulationTrace.say("ring: publish from message %d on, %s", sent.size(), qos);
     List<BrokerTopic> topics = TOPICS.stream().map(this::topic).toList();
     var batcher = new PublishBatcher(this);
     for (int round = random.nextInt(MAX_ROUNDS); round >= 0; round--) {
@@ -236,7 +236,7 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
     long from = partition.firstInMemory();
     long to = Math.max(from, partition.visible());
     long pause = from < to && random.nextBoolean() ? random.nextLong(from, to) : to;
-    SimulationTrace.say("pages: scan %s from %d to %d, pausing at %d", topic, from, to, pause);
+    SimulationTrace.say("ring: scan %s from %d to %d, pausing at %d", topic, from, to, pause);
     var owed = new TreeMap<>(known(topic).subMap(from, pause));
     long[] last = {from};
     boolean complete =
@@ -268,7 +268,7 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
       TOPICS.forEach(this::topic);
       String pattern = random.nextBoolean() ? "page/#" : anyTopic();
       boolean replays = random.nextInt(3) == 0;
-      SimulationTrace.say("pages: subscribe to %s, replaying %s", pattern, replays);
+      SimulationTrace.say("ring: subscribe to %s, replaying %s", pattern, replays);
       var options =
           SubscribeOptions.unnamed()
               .from(replays ? StartPosition.earliest() : StartPosition.latest());
@@ -299,7 +299,7 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
             all.add(
                 new Got(source.id(), source.brokerTopic().name(), offset, attempt, qos, message)),
         1 + random.nextInt(200));
-    SimulationTrace.say("pages: reader %d gets %d messages", readers.indexOf(reader), all.size());
+    SimulationTrace.say("ring: reader %d gets %d messages", readers.indexOf(reader), all.size());
     for (Got got : all) {
       check(got.topic(), got.offset(), got.message());
       checkSkipped(reader, got.topic(), got.offset());
@@ -336,34 +336,37 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
 
   private void purge(String topic) {
     long before = Math.max(0, partition(topic).visible() - random.nextInt(8));
-    SimulationTrace.say("pages: purge %s before %d", topic, before);
+    SimulationTrace.say("ring: purge %s before %d", topic, before);
     SimulationThread.combine(
-        FREED_PAGE, Path.PURGED_PAGES, () -> world.broker().admin().purge(topic, List.of(before)));
+        RELEASED_RECORDS,
+        Path.PURGED_RECORDS,
+        () -> world.broker().admin().purge(topic, List.of(before)));
   }
 
-  /** A scan keeps a chunk's pages from being recycled, so few other purges free any. */
-  private void purgeFreshPages() {
+  /** A scan keeps a chunk's records from being released, so few other purges release any. */
+  private void purgeFreshRecords() {
     publish(QoS.AT_MOST_ONCE);
     publish(QoS.AT_MOST_ONCE);
     purge(anyTopic());
   }
 
   private void delete(String topic) {
-    SimulationThread.combine(ABANDONED_PAGE, Path.DELETED_PAGES, () -> world.deleteTopic(topic));
+    SimulationThread.combine(
+        ABANDONED_RECORDS, Path.DELETED_RECORDS, () -> world.deleteTopic(topic));
     known.remove(topic);
     readers.forEach(reader -> reader.next.remove(topic));
   }
 
-  /** Lets floods begin and end, so that chunks mix pages with runs that publishers have packed. */
-  private void moveThreshold() {
-    int bytes = random.nextBoolean() ? 0 : random.nextInt(16 << 10);
-    SimulationTrace.say("pages: a flood begins at %d bytes", bytes);
-    world.broker().historyPages().useFrom(bytes);
+  /** Shrinks the ring, so that it wraps under readers, and chunks mix copies with objects. */
+  private void resizeRing() {
+    int bytes = random.nextInt(64 << 10);
+    SimulationTrace.say("ring: it has at most %d bytes", bytes);
+    world.broker().historyRing().limit(bytes);
   }
 
   /** Publishes while something else takes nearly all memory. */
   private void squeeze() {
-    SimulationTrace.say("pages: memory is full");
+    SimulationTrace.say("ring: memory is full");
     MemoryBudget budget = world.broker().budget();
     long shortage = Math.max(0, budget.limitBytes() - budget.usedBytes() - random.nextInt(8_192));
     budget.take(shortage);
@@ -371,8 +374,8 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
       // This also makes the world note the shortage, which excuses the losses of other clients.
       afterStep();
       SimulationThread.combine(
-          FREED_PAGE,
-          Path.EVICTED_PAGES,
+          RELEASED_RECORDS,
+          Path.EVICTED_RECORDS,
           () -> partition(anyTopic()).services().reclaimer().relieve());
       publish();
     } finally {

@@ -12,7 +12,6 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
-import io.blipmq.core.topic.HistoryPagePool;
 import io.blipmq.server.BlipServer;
 import io.blipmq.server.config.ServerConfig;
 import java.net.URI;
@@ -24,7 +23,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +32,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,13 +40,13 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Every reader of history, during a flood over so many topics that the daemon keeps their messages
- * in recycled pages. Each payload names its topic and offset.
+ * in its ring. Each payload names its topic and offset.
  *
  * <p>The flood runs in phases. During each one, late readers fetch the messages of the phase before
- * it, which the history must still have. A stalled subscriber keeps the messages of the set {@code
- * HELD} in their pages; in the other topics, they move out while they are read.
+ * it, which the history must still have. The ring is small, so it wraps under them, and under a
+ * stalled subscriber of the set {@code HELD}.
  */
-final class HistoryPagesIT {
+final class HistoryRingIT {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final int PUBLISHERS = 2;
   private static final int TOPICS = 160;
@@ -81,10 +78,6 @@ final class HistoryPagesIT {
   private final List<BlipMQ> clients = new ArrayList<>();
   private final List<Future<?>> readers = new ArrayList<>();
 
-  /** The topic that each page was first seen in. */
-  private final IdentityHashMap<Object, String> owners = new IdentityHashMap<>();
-
-  private int recycled;
   private int port;
 
   @AfterEach
@@ -96,16 +89,13 @@ final class HistoryPagesIT {
 
   @Test
   void everyReaderGetsTheMessagesOfItsTopicAndOffset() throws Exception {
-    assertThat(HistoryPagePool.class.desiredAssertionStatus())
-        .as("freed pages are overwritten")
-        .isTrue();
     var listening = BrokerSettings.defaults().withListen("127.0.0.1:0");
     try (BlipMQ far = BlipMQ.open(EmbeddedOptions.inMemory(), listening)) {
       follow(far.subscribe("p/#"), TOPICS / SETS, Reading.BRIDGED);
       try (BlipServer server = start(far)) {
         floodAndRead(broker(server));
         clients.forEach(BlipMQ::close);
-        assertThat(recycled).as("pages that were seen in a second topic").isPositive();
+        assertThat(broker(server).historyRing().recycledPages()).isGreaterThan(100);
       }
       try (BlipServer server = start(far)) {
         assertThat(broker(server).logStats().sinceCheckpointBytes())
@@ -119,7 +109,7 @@ final class HistoryPagesIT {
   }
 
   private void floodAndRead(Broker broker) throws Exception {
-    broker.historyPages().useFrom(0);
+    broker.historyRing().limit(2 << 20);
     follow(connect().subscribe("p/#"), TOPICS, Reading.PLAIN);
     follow(connect().subscribe(topic(2)), 1, Reading.PLAIN);
     Consumer stalled =
@@ -146,9 +136,7 @@ final class HistoryPagesIT {
       for (Future<?> flood : floods) {
         flood.get();
       }
-      notePages(broker);
     }
-    assertThat(openPage(broker, topic(HELD))).as("a page of a held topic").isNotNull();
     readAll(stalled, TOPICS / SETS, Reading.PLAIN);
     for (Future<?> reader : readers) {
       reader.get();
@@ -173,6 +161,8 @@ final class HistoryPagesIT {
             "none",
             "queues.memory_limit_bytes",
             Integer.toString(128 << 20),
+            "queues.history_bytes",
+            Integer.toString(64 << 20),
             "queues.topic_capacity",
             Integer.toString(2 * PHASE_MESSAGES),
             "connectors.bridges",
@@ -195,11 +185,11 @@ final class HistoryPagesIT {
     return "p/" + set + "/#";
   }
 
-  /** A few payloads are too large for pages, so that chunks hold both kinds of message. */
+  /** A few payloads are too large for the ring, so that chunks hold both kinds of message. */
   private static Message.Builder message(String topic, long offset) {
     String name = topic + "@" + offset + " ";
     int hash = Math.floorMod((name.hashCode() * 0x9E3779B9) >> 8, 1_000);
-    var message = Message.builder(name.repeat(1 + (hash + 60) / name.length()));
+    var message = Message.builder(name.repeat(1 + (hash > 980 ? 9_000 : hash) / name.length()));
     return switch (hash % 8) {
       case 0 -> message.key(name);
       case 1 -> message.header("name", name);
@@ -315,22 +305,6 @@ final class HistoryPagesIT {
     }
     assertThat(found).as(body).isNotEmpty();
     return found;
-  }
-
-  private void notePages(Broker broker) throws ReflectiveOperationException {
-    for (int n = 0; n < TOPICS; n++) {
-      Object page = openPage(broker, topic(n));
-      String earlier = page == null ? null : owners.putIfAbsent(page, topic(n));
-      recycled += earlier == null || earlier.equals(topic(n)) ? 0 : 1;
-    }
-  }
-
-  /** No statistic tells of pages, so this looks at the one that a topic is filling. */
-  private static @Nullable Object openPage(Broker broker, String topic)
-      throws ReflectiveOperationException {
-    Object chunk = broker.topic(topic).partitions().getFirst().lastChunk();
-    Object pages = field(chunk.getClass(), chunk, "paged");
-    return pages == null ? null : field(pages.getClass().getSuperclass(), pages, "open");
   }
 
   private static Broker broker(BlipServer server) throws ReflectiveOperationException {
