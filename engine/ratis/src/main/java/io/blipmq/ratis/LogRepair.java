@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
  * Checks Ratis' log before Ratis opens it, because Ratis does not start with any bad entry, not
@@ -59,6 +60,7 @@ final class LogRepair {
         setAside(folder, group, group.resolve("current/raft-meta"));
         continue;
       }
+      deleteIfIncomplete(group.resolve("current/raft-meta.conf"));
       for (LogSegment segment : LogSegment.newestFirst(group.resolve("current"))) {
         if (!repairSegment(segment, applied)) {
           setAside(folder, group, segment.file());
@@ -95,6 +97,25 @@ final class LogRepair {
           .parseFrom(bytes, body, (int) endOfEntry(bytes, at) - Integer.BYTES - body);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Deletes Ratis' copy of the last membership entry if a full disk has cut it short. Ratis does
+   * not start with such a file, and without one it reads the members from the log.
+   */
+  private static void deleteIfIncomplete(Path members) throws IOException {
+    if (Files.exists(members) && !isMembership(Files.readAllBytes(members))) {
+      LOG.warn("{} is incomplete; reading the members from the Raft log instead", members);
+      Files.delete(members);
+    }
+  }
+
+  private static boolean isMembership(byte[] entry) {
+    try {
+      return LogEntryProto.parseFrom(entry).hasConfigurationEntry();
+    } catch (InvalidProtocolBufferException _) {
+      return false;
     }
   }
 

@@ -18,6 +18,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer.Division;
 import org.apache.ratis.server.raftlog.RaftLogBase;
@@ -29,6 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Faults of Ratis that we work around, shown on one follower. */
 class OwnServerIT {
@@ -126,6 +129,23 @@ class OwnServerIT {
 
     assertThat(meta).doesNotExist();
     assertThat(config.folder().resolve(ClusterConfig.LOST)).exists();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\10\1\20"})
+  void findsItsMembersInTheLogWhenAFullDiskHasCutTheirFileShort(String rest) throws IOException {
+    disk.complete(true);
+    RaftPeer self = Peers.peer(config.members().getFirst());
+    var request = request(1).toBuilder();
+    request.getEntriesBuilder(0).getConfigurationEntryBuilder().addPeers(self.getRaftPeerProto());
+    follower.getRaftServer().appendEntriesAsync(request.build()).join();
+    own.close();
+
+    Files.writeString(config.folder().resolve(group.getUuid() + "/current/raft-meta.conf"), rest);
+    LogRepair.repair(config.folder(), "a", 0);
+    own = startServer();
+
+    assertThat(own.isMember()).isTrue();
   }
 
   /** Returns the file in which Ratis keeps the term. */
