@@ -132,7 +132,7 @@ final class Heartbeat {
       pinged = true;
       checkAfter(graceNanos);
       if (probesLeader()) {
-        var unused = timing.after(channel.eventLoop(), PROBE_DELAY_NANOS, this::probeLeader);
+        var _ = timing.after(channel.eventLoop(), PROBE_DELAY_NANOS, this::probeLeader);
       }
       connection.ping();
       var ignored = upload.advanced(channel);

@@ -245,7 +245,7 @@ final class Copier {
     /** Returns whether the answer has come in time. */
     private boolean await(CompletableFuture<?> answer, long nanos) {
       // Wake the waiter from a dependent stage, so that the answer is complete by then.
-      var unused = answer.whenComplete((ignored, failure) -> monitor.change(() -> {}));
+      var _ = answer.whenComplete((ignored, failure) -> monitor.change(() -> {}));
       monitor.until(() -> answer.isDone() || isCancelled(), nanos);
       if (monitor.locked(this::isCancelled)) {
         throw new BlipException.ShuttingDown("this copy is no longer needed");

@@ -36,7 +36,7 @@ interface Monitor {
 
   /** Waits until a future is complete or the time is up. */
   default void untilDone(CompletableFuture<?> future, long nanos) {
-    var unused = future.whenComplete((ignored, failure) -> change(() -> {}));
+    var _ = future.whenComplete((ignored, failure) -> change(() -> {}));
     until(future::isDone, nanos);
   }
 

@@ -80,7 +80,7 @@ final class Neighbours {
   private void ask(String node, Replicator replicator, Standing now) {
     long millis = threads.wall().millis();
     long nanos = threads.nanos();
-    var unused =
+    var _ =
         replicator
             .ask(node, new Question.Introduce().encode())
             .whenComplete((answer, failure) -> {

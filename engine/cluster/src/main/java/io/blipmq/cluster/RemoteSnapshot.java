@@ -77,7 +77,7 @@ final class RemoteSnapshot implements LogSnapshot {
     if (open) {
       open = false;
       try {
-        var unused = node.apply(new Question.End(number));
+        var _ = node.apply(new Question.End(number));
       } catch (BlipException e) {
         // The other node expires a snapshot that nobody reads.
       }

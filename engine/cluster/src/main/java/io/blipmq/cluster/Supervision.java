@@ -150,7 +150,7 @@ final class Supervision {
         now.role() == Role.LEADER && !ownShortage().isEmpty() ? nodeWithSpace() : Optional.empty();
     if (withSpace.isPresent()) {
       LOG.warn("event=cluster_lead_given_up node={} its disk is nearly full", config.node());
-      var unused = replicator.change(new Change.MoveLeader(withSpace.get()));
+      var _ = replicator.change(new Change.MoveLeader(withSpace.get()));
     }
   }
 
@@ -170,7 +170,7 @@ final class Supervision {
     if (stalledChecks >= (serves || log.isFollowing() ? STALLED_CHECKS : OPENING_CHECKS)) {
       stalledChecks = 0;
       LOG.warn("event=cluster_lead_given_up node={} it is making no progress", config.node());
-      var unused = replicator.change(new Change.StepDown());
+      var _ = replicator.change(new Change.StepDown());
     }
   }
 

@@ -123,7 +123,7 @@ class TimeTest {
     Engine after = before.restart();
     after.advance(Duration.ofSeconds(10));
     assertThat(after.reader("t", SubscribeOptions.group("g")).texts())
-        .isEqualTo(Stream.concat(texts.stream(), texts.stream()).toList());
+        .isEqualTo(Stream.of(texts, texts).flatMap(List::stream).toList());
   }
 
   @Test

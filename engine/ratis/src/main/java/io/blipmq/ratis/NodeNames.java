@@ -68,7 +68,7 @@ final class NodeNames extends NameResolverProvider {
             context.execute(() -> {
               running = false;
               if (!closed) {
-                var unused = listener.onResult2(result);
+                var _ = listener.onResult2(result);
               }
             });
           };

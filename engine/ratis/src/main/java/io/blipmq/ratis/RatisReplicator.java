@@ -213,7 +213,7 @@ final class RatisReplicator implements Replicator {
       long[] matches =
           Objects.requireNonNullElse(group.getInfo().getFollowerMatchIndices(), new long[0]);
       long needed = LongStream.of(matches).reduce(appliedByAll, Math::min);
-      var unused = group.getRaftLog().purge(Math.min(kept.index(), Math.max(unneeded, needed - 1)));
+      var _ = group.getRaftLog().purge(Math.min(kept.index(), Math.max(unneeded, needed - 1)));
     } catch (NoSuchFileException e) {
       LOG.debug("a segment was renamed or deleted in the meantime", e);
     } catch (IOException e) {

@@ -109,7 +109,7 @@ final class Frames {
           List<String> lost = new ArrayList<>(step.lostIn(Set.copyOf(received)));
           received.removeAll(step.lines());
           lost.add(silent + " after " + received);
-          return lost;
+          return List.copyOf(lost);
         }
         step.lines().forEach(received::remove);
       }

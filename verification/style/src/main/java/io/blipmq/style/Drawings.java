@@ -56,6 +56,6 @@ final class Drawings extends TreeScanner<Void, Void> {
         }
       }
     }
-    return findings;
+    return List.copyOf(findings);
   }
 }

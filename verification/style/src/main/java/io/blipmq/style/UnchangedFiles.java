@@ -24,7 +24,7 @@ final class UnchangedFiles {
     Set<Path> files =
         new HashSet<>(list(root, "git", "ls-files", "-z", "*.java").orElse(List.of()));
     changed.get().forEach(files::remove);
-    return files;
+    return Set.copyOf(files);
   }
 
   private static Optional<List<Path>> changedSince(Path root, String commit) {

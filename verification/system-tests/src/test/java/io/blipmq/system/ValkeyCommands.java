@@ -109,7 +109,7 @@ final class ValkeyCommands {
     int count = added.applyAsInt(key);
     return count == 0 || random.nextInt(12) == 0
         ? pick("0", "0-0", "0-1", "5-5")
-        : "<%s#%d>".formatted(key, Math.max(random.nextInt(count), random.nextInt(count)));
+        : "<%s#%d>".formatted(key, random.ints(2, 0, count).max().orElseThrow());
   }
 
   private List<String> ids(String key) {

@@ -124,6 +124,6 @@ public final class DeadLetterShowCommand implements Callable<Integer> {
     Map<String, String> own = Map.of("pattern", group.pattern(), "group", group.name());
     api.list("dead_letters", HttpApi.query(HttpApi.path("dead-letters"), own))
         .forEach(one -> topics.add(one.path("letters").asString()));
-    return topics;
+    return List.copyOf(topics);
   }
 }

@@ -170,7 +170,7 @@ final class TopView {
                     number(stats, "dropped"))));
     lines.add(StyledLine.plain(meters(now, stats, width)));
     findings(now.findings(), width, lines);
-    return lines;
+    return List.copyOf(lines);
   }
 
   private String title(TopFigures now, JsonNode stats, int width) {

@@ -81,7 +81,7 @@ record PurgedJobs(Registry registry) {
             (offset, message) -> {
               String name = offset < to ? nameToNote(partition, offset, message, groups) : null;
               if (name != null) {
-                var unused = entries().put(name, partition.index() + "-" + offset);
+                var _ = entries().put(name, partition.index() + "-" + offset);
               }
               bytes[0] += message.size();
               return bytes[0] < maxBytes;

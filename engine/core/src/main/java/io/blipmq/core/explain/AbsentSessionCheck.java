@@ -83,7 +83,7 @@ record AbsentSessionCheck(EngineView engine) implements Check {
       }
     }
     all.sort(Comparator.comparingLong(AbsentSession::heldBytes).reversed());
-    return all;
+    return List.copyOf(all);
   }
 
   private static long heldBytes(Subscription session, Map<Integer, List<LogNeeds.Pin>> byTopic) {

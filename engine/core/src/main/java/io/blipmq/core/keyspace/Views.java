@@ -4,6 +4,7 @@ import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.topic.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -96,7 +97,7 @@ final class Views {
       }
     }
     taken.forEach(this::remove);
-    return taken;
+    return Collections.unmodifiableList(taken);
   }
 
   /** Removes the element of a lease that the engine has taken back. */

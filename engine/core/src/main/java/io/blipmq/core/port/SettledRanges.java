@@ -187,7 +187,7 @@ public final class SettledRanges {
         list.add(to);
       }
     });
-    return list;
+    return List.copyOf(list);
   }
 
   /** Returns the ranges above the floor as pairs of from and to, as the journal stores them. */

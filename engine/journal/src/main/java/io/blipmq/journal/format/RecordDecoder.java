@@ -213,7 +213,7 @@ public final class RecordDecoder {
     for (int i = 0; i < count; i++) {
       messages.add(StoredMessageDecoder.decode(payload));
     }
-    return messages;
+    return List.copyOf(messages);
   }
 
   private static List<Long> numbers(ByteBuffer payload) throws MalformedRecordException {

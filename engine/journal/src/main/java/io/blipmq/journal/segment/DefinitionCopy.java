@@ -52,7 +52,7 @@ public final class DefinitionCopy {
       missing.add(ahead.removeFirst());
     }
     missing.removeIf(entry -> entry.id() == id);
-    return missing;
+    return List.copyOf(missing);
   }
 
   /**
@@ -75,7 +75,7 @@ public final class DefinitionCopy {
       while (bytes.remaining() > Long.BYTES) {
         entries.add(new Definitions.Entry(bytes.getLong(), RecordCodec.decode(bytes)));
       }
-      return entries;
+      return List.copyOf(entries);
     } catch (IOException | MalformedRecordException | NewerRecordException e) {
       // The log does not depend on its copy, so this must not stop a start.
       return List.of();

@@ -41,10 +41,10 @@ record State(
   Set<Effect> effectsUntil(State later) {
     Set<Effect> effects = EnumSet.noneOf(Effect.class);
     if (!type.equals(later.type) && !later.type.equals("+none")) {
-      return Set.of(Effect.RETYPES);
+      return EnumSet.of(Effect.RETYPES);
     }
     if (exists && !later.exists) {
-      return Set.of(Effect.DESTROYS);
+      return EnumSet.of(Effect.DESTROYS);
     }
     Messages now = later.messages;
     long added = now.published - messages.published;
