@@ -78,47 +78,45 @@
     <flatten.skip>${publish.skip}</flatten.skip>
     <gpg.skip>${publish.skip}</gpg.skip>
 
-    <!-- The JDK that compiles and tests. Maven itself may run on an older one. -->
-    <java.release>25</java.release>
-    <!-- The Java of main code: libraries run in other people's programs. The rest sets java.release. -->
-    <main.release>21</main.release>
+    <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Product libraries -->
     <flatbuffers.version>25.2.10</flatbuffers.version>
     <jackson.version>3.3.1</jackson.version>
     <jctools.version>4.0.7</jctools.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.17.4</micrometer.version>
     <netty.version>4.2.21.Final</netty.version> <!-- newer ones disable epoll: see docs/decisions/protocols.md -->
-    <nimbus.version>10.10</nimbus.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <nimbus.version>10.11.2</nimbus.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
-    <ratis.version>3.3.0</ratis.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <ratis.version>3.3.1</ratis.version>
+    <ratis-thirdparty.version>1.1.2</ratis-thirdparty.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <zstd-jni.version>1.5.7-29</zstd-jni.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
 
     <!-- Libraries of the console's page -->
     <lit-html.version>3.3.2</lit-html.version>
     <uplot.version>1.6.30</uplot.version>
 
     <!-- Test libraries -->
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <h2.version>2.5.252</h2.version>
-    <hivemq-mqtt-client.version>1.4.1</hivemq-mqtt-client.version>
+    <h2.version>2.6.260</h2.version>
+    <hivemq-mqtt-client.version>1.4.2</hivemq-mqtt-client.version>
     <jedis.version>8.0.2</jedis.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
-    <lettuce.version>7.8.0.RELEASE</lettuce.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <paho.version>1.2.5</paho.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
-    <redisson.version>4.8.0</redisson.version>
-    <spring-data-redis.version>4.2.0</spring-data-redis.version>
-    <testng.version>7.11.0</testng.version>
+    <redisson.version>4.9.0</redisson.version>
+    <spring-data-redis.version>4.2.1</spring-data-redis.version>
+    <testng.version>7.13.0</testng.version>
 
     <!-- Checks -->
     <errorprone.version>2.50.0</errorprone.version>
@@ -147,8 +145,6 @@
     <!-- "check" fails on an unformatted file, "apply" (-Pformat) formats it. -->
     <style.mode>check</style.mode>
     <style.skip>false</style.skip>
-    <!-- Where a module's jar is below target. -->
-    <module.jar>${project.artifactId}-${project.version}.jar</module.jar>
     <!-- A module may add flags for its test JVM here. -->
     <test.jvm.args/>
     <test.jvm.coverage/>
@@ -331,12 +327,18 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
+        <version>3.3.0</version> <!-- 3.3.1 of this jar is not available -->
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>
         <version>${ratis.version}</version>
+      </dependency>
+      <!-- Newer than the one that Ratis names: see docs/decisions/cluster.md. -->
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-thirdparty-misc</artifactId>
+        <version>${ratis-thirdparty.version}</version>
       </dependency>
 
       <dependency>
@@ -445,6 +447,10 @@
     <pluginManagement>
       <plugins>
         <plugin>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
+        <plugin>
           <artifactId>maven-clean-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
@@ -454,15 +460,15 @@
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
@@ -471,14 +477,14 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
 
         <!-- Installs and publishes POMs with what users need, and without the parent and the build. -->
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <version>1.8.0</version>
+          <version>1.10.2</version>
           <configuration>
             <flattenMode>ossrh</flattenMode>
             <outputDirectory>${project.build.directory}</outputDirectory>
@@ -499,10 +505,6 @@
           <version>3.5.1</version>
           <configuration>
             <skipIfEmpty>true</skipIfEmpty>
-            <!-- Added by maven-antrun-plugin below. -->
-            <excludes>
-              <exclude>module-info.class</exclude>
-            </excludes>
             <archive>
               <manifest>
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
@@ -511,38 +513,10 @@
           </configuration>
         </plugin>
 
-        <!--
-          The jar plugin hands module-info.class to the jar tool of the JDK that Maven runs on, and an
-          older one refuses a newer class file. So it packs the rest, and this adds the descriptor.
-        -->
-        <plugin>
-          <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.2.0</version>
-          <executions>
-            <execution>
-              <id>add-module-descriptor</id>
-              <phase>package</phase>
-              <goals>
-                <goal>run</goal>
-              </goals>
-              <configuration>
-                <target xmlns:if="ant:if">
-                  <available property="found" file="${project.build.outputDirectory}/module-info.class"/>
-                  <zip if:set="found" destfile="${project.build.directory}/${module.jar}" update="true"
-                      modificationtime="${project.build.outputTimestamp}"
-                      basedir="${project.build.outputDirectory}" includes="module-info.class"/>
-                </target>
-              </configuration>
-            </execution>
-          </executions>
-        </plugin>
-
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <release>${main.release}</release>
-            <testRelease>${java.release}</testRelease>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <showDeprecation>true</showDeprecation>
@@ -554,12 +528,6 @@
               -->
               <arg>-Xlint:all,-processing,-classfile,-path,-requires-automatic,-requires-transitive-automatic,-serial,-missing-explicit-ctor</arg>
               <arg>-Werror</arg>
-              <!--
-                A Maven that runs on an older JDK starts a javac for each module, and only that gets the -J
-                flags. It is short-lived, and a quarter faster without the optimizing compiler.
-              -->
-              <arg>-J-XX:+UseSerialGC</arg>
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
             </compilerArgs>
           </configuration>
           <executions>
@@ -575,7 +543,7 @@
 
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
@@ -611,7 +579,7 @@
 
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
@@ -655,10 +623,10 @@
 
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.8.0</version>
           <executions>
             <execution>
-              <id>maven-is-new-enough</id>
+              <id>tools-are-new-enough</id>
               <phase>validate</phase>
               <goals>
                 <goal>enforce</goal>
@@ -666,45 +634,17 @@
               <configuration>
                 <rules>
                   <requireMavenVersion>
-                    <version>3.8</version>
-                    <message>BlipMQ needs Maven 3.8 or newer (Debian: apt install maven).</message>
+                    <version>3.10</version>
+                    <message>BlipMQ requires Maven 3.10 or newer. Get it from https://maven.apache.org/download.cgi.</message>
                   </requireMavenVersion>
+                  <requireJavaVersion>
+                    <version>${maven.compiler.release}</version>
+                    <message>BlipMQ requires JDK ${maven.compiler.release}, but Maven runs on ${java.version}. Run apt install openjdk-${maven.compiler.release}-jdk or get it from https://adoptium.net, and set JAVA_HOME.</message>
+                  </requireJavaVersion>
                 </rules>
               </configuration>
             </execution>
           </executions>
-        </plugin>
-
-        <!--
-          Modules build in parallel (.mvn/maven.config). This goal is not marked as thread-safe, but it has
-          found the JDKs in the parent, which builds first and alone. .mvn/jvm.config silences the warning.
-        -->
-        <plugin>
-          <artifactId>maven-toolchains-plugin</artifactId>
-          <version>3.2.0</version>
-          <executions>
-            <execution>
-              <!-- The goal's error cannot be changed, but Maven prints this id with it. -->
-              <id>BlipMQ requires JDK ${java.release}. If none is found, run apt install openjdk-${java.release}-jdk, get it from https://adoptium.net, or set JAVA_HOME</id>
-              <inherited>false</inherited>
-              <phase>validate</phase>
-              <goals>
-                <goal>select-jdk-toolchain</goal>
-              </goals>
-            </execution>
-            <execution>
-              <id>find JDK ${java.release}</id>
-              <phase>validate</phase>
-              <goals>
-                <goal>select-jdk-toolchain</goal>
-              </goals>
-            </execution>
-          </executions>
-          <configuration>
-            <version>[${java.release},)</version>
-            <!-- A Maven that runs on this JDK compiles in its own JVM, which stays warm. -->
-            <useJdk>IfMatch</useJdk>
-          </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -712,9 +652,6 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
       </plugin>
       <!-- The parent builds verification/test-output, because it comes before every module. -->
       <plugin>
@@ -728,7 +665,6 @@
             </goals>
             <configuration>
               <compileSourceRoots>${project.basedir}/verification/test-output/src/test/java</compileSourceRoots>
-              <testRelease>${main.release}</testRelease>
               <!-- It would warn that the parent has no main classes. -->
               <useIncrementalCompilation>false</useIncrementalCompilation>
               <useModulePath>false</useModulePath>
@@ -912,7 +848,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>
@@ -934,8 +870,6 @@
               </execution>
             </executions>
             <configuration>
-              <!-- Without modules, whose descriptors a Maven on an older JDK can't read. -->
-              <legacyMode>true</legacyMode>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <additionalJOptions>

@@ -13,10 +13,6 @@
   <artifactId>blipmq-examples</artifactId>
   <name>BlipMQ examples</name>
 
-  <properties>
-    <module.jar>examples/blipmq-examples.jar</module.jar>
-  </properties>
-
   <!-- What a program of your own would have: the API comes with each of them. -->
   <dependencies>
     <!-- BlipMQ.open(): the broker inside the program. -->
@@ -68,12 +64,12 @@
   </dependencies>
 
   <build>
+    <finalName>blipmq-examples</finalName>
     <plugins>
       <!-- To run them by hand: target/examples/blipmq-examples.jar, and in lib what it names. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <finalName>blipmq-examples</finalName>
           <outputDirectory>${project.build.directory}/examples</outputDirectory>
           <archive>
             <manifest>

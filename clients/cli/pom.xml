@@ -14,12 +14,6 @@
   <artifactId>blipmq-cli</artifactId>
   <name>BlipMQ command line</name>
 
-  <properties>
-    <!-- Runs on the Java that it is released with. -->
-    <main.release>${java.release}</main.release>
-    <module.jar>blipmq/blipmq.jar</module.jar>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.blipmq</groupId>
@@ -70,6 +64,7 @@
   </dependencies>
 
   <build>
+    <finalName>blipmq</finalName>
     <plugins>
       <!--
         The distribution is target/blipmq: blipmq.jar, in lib what it names in its manifest, and in cluster what
@@ -78,7 +73,6 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <finalName>blipmq</finalName>
           <outputDirectory>${project.build.directory}/blipmq</outputDirectory>
           <archive>
             <manifest>

@@ -17,8 +17,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
-    <reactor.version>3.9.0</reactor.version>
-    <spring-cloud.version>5.1.0</spring-cloud.version>
+    <reactor.version>3.9.1</reactor.version>
+    <spring-cloud.version>5.1.1</spring-cloud.version>
   </properties>
 
   <dependencies>

@@ -16,7 +16,6 @@
   <description>Figures beside other products and bare programs; run by the scripts in this folder, no part of the product.</description>
 
   <properties>
-    <main.release>${java.release}</main.release>
     <jmh.version>1.37</jmh.version>
   </properties>
 
@@ -62,9 +61,9 @@
       <version>2026.4</version>
     </dependency>
     <dependency>
-      <groupId>org.apache.activemq</groupId>
+      <groupId>org.apache.artemis</groupId>
       <artifactId>artemis-journal</artifactId>
-      <version>2.44.0</version>
+      <version>2.58.0</version>
     </dependency>
   </dependencies>
 

@@ -16,7 +16,6 @@
   <description>Properties of the parsers, for Jazzer; run by verification/scripts/fuzz.sh, no part of the product.</description>
 
   <properties>
-    <main.release>${java.release}</main.release>
     <jazzer.version>0.30.0</jazzer.version>
   </properties>
 

@@ -106,15 +106,6 @@ if ! web-python -c 'import psycopg' 2>/dev/null; then
   } || echo "clients.sh: Django and FastAPI could not be installed with micromamba; their tests are skipped" >&2
 fi
 
-# The oldest Java that the libraries support. Debian 12 does not have it.
-if ! command -v java21 >/dev/null; then
-  folder=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/java21
-  {
-    micromamba create --yes --quiet --no-deps --prefix "$folder" --channel conda-forge openjdk=21 &&
-      "${sudo[@]}" ln -sf "$folder/bin/java" /usr/local/bin/java21
-  } || echo "clients.sh: Java 21 could not be installed with micromamba; consumer-contract.sh needs it" >&2
-fi
-
 if command -v npm >/dev/null; then
   for folder in verification/{third-party-clients,identity-provider,installers} clients/node; do
     npm ci --prefix "$root/$folder" --no-audit --no-fund ||

@@ -5,7 +5,7 @@
 #   verification/scripts/error-prone.sh
 #
 # As a part of Maven's compilations, the checks would be loaded and warmed up twice for each module,
-# and the tests would wait for them. Here they run three times: on the libraries, programs and tests.
+# and the tests would wait for them. Here they run twice: on the main code, and on the tests.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 cd "$root"
@@ -41,16 +41,13 @@ jvm=(-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:ReservedCodeCacheSize=12
 for package in api code comp file main model parser processing tree util; do
   jvm+=("-J--add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED")
 done
+release=$(sed -n 's/.*<maven.compiler.release>\([0-9]*\)<.*/\1/p' pom.xml)
 
-# check <Java release> <file that lists the sources> <severity of NullAway>
+# check <file that lists the sources> <severity of NullAway>
 check() {
-  "${java}c" "${jvm[@]}" --release "$1" -parameters -proc:none -Werror -d "$work/classes" \
-    -classpath "$work/classes:$libraries" -processorpath "$checks" "$plugin -Xep:NullAway:$3" \
-    -XDcompilePolicy=simple --should-stop=ifError=FLOW -XDaddTypeAnnotationsToSymbol=true "@$2"
-}
-
-property() {
-  sed -n "s/.*<$1>\([0-9]*\)<.*/\1/p" pom.xml
+  "${java}c" "${jvm[@]}" --release "$release" -parameters -proc:none -Werror -d "$work/classes" \
+    -classpath "$work/classes:$libraries" -processorpath "$checks" "$plugin -Xep:NullAway:$2" \
+    -XDcompilePolicy=simple --should-stop=ifError=FLOW -XDaddTypeAnnotationsToSymbol=true "@$1"
 }
 
 # Error Prone ignores our @GuardedBy, so it gets copies of these files that import its own.
@@ -67,14 +64,11 @@ while IFS= read -r file; do
   fi
   if [[ $file == "$module"/src/test/* ]]; then
     echo "$checked" >>"$work/tests"
-  elif [[ $(<"$module/pom.xml") == *'<main.release>'* ]]; then
-    echo "$checked" >>"$work/programs"
   else
-    echo "$checked" >>"$work/libraries"
+    echo "$checked" >>"$work/main"
   fi
 done < <(files '*/src/main/java/*.java' '*/src/test/java/*.java' ':!*/module-info.java')
 
-check "$(property main.release)" "$work/libraries" ERROR
-check "$(property java.release)" "$work/programs" ERROR
-check "$(property java.release)" "$work/tests" OFF
-echo "error-prone: passed ($(cat "$work"/{libraries,programs,tests} | wc -l) files)"
+check "$work/main" ERROR
+check "$work/tests" OFF
+echo "error-prone: passed ($(cat "$work"/{main,tests} | wc -l) files)"

@@ -2,8 +2,7 @@
 # The libraries in a Maven project of its own, as the documentation says: made of the dependencies, the
 # programs and the test of README.md, docs/jobs.md, docs/library.md and docs/testing.md, with the
 # libraries of this build from a local repository that lasts as long as this script. The programs
-# run on the class path and on the module path, on each Java from 21 that is installed, and print
-# nothing but their own lines.
+# run on the class path and on the module path, and print nothing but their own lines.
 # The application of docs/spring.md gets what it publishes, and the examples run from their jar.
 # Text and JSON work under Spring Boot 3.5 and 4, and the codecs read Kotlin classes.
 # Tests run on the JUnit of Spring Boot 3.5, and a broker runs with SLF4J 1.7 on one busy processor.
@@ -90,7 +89,7 @@ project() {
   <artifactId>$name</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   $(versions docs/library.md)
@@ -125,7 +124,7 @@ grep -q 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0' "$work/maven.err" || 
 run() {
   local wanted=$1
   shift
-  "$home/bin/java" "$@" >"$work/program.out" 2>"$work/program.err" || fail "java $* failed"
+  "$java" "$@" >"$work/program.out" 2>"$work/program.err" || fail "java $* failed"
   expect "java $*" "$wanted" "$(cat "$work/program.out" "$work/program.err")"
 }
 
@@ -133,22 +132,17 @@ blipmq=$work/blipmq
 printf '#!/bin/sh\nexec "%s" -jar "%s" "$@"\n' "$java" "$broker_jar" >"$blipmq"
 chmod +x "$blipmq"
 start broker
-runs=0
-for home in "$JAVA_HOME" /usr/lib/jvm/*; do
-  [[ -x $home/bin/java && ! -L $home ]] && (($(jdk_version "$home") >= 21)) || continue
-  for path in "-cp target/classes:$work/lib/* shop." "-p target/classes:$work/lib -m shop/shop."; do
-    set -f
-    # shellcheck disable=SC2086 # options and their values
-    run "billed: one pair of shoes" ${path}FirstBill
-    # shellcheck disable=SC2086
-    run hello ${path}Chat
-    # shellcheck disable=SC2086
-    run "shipped: two hats" ${path}FirstJob
-    set +f
-    runs=$((runs + 1))
-  done
+for path in "-cp target/classes:$work/lib/* shop." "-p target/classes:$work/lib -m shop/shop."; do
+  set -f
+  # shellcheck disable=SC2086 # options and their values
+  run "billed: one pair of shoes" ${path}FirstBill
+  # shellcheck disable=SC2086
+  run hello ${path}Chat
+  # shellcheck disable=SC2086
+  run "shipped: two hats" ${path}FirstJob
+  set +f
 done
-expect "jobs" "$(yes 'two hats' | head -n "$runs")" "$(blip sub parcels --from earliest --count "$runs")"
+expect "jobs" $'two hats\ntwo hats' "$(blip sub parcels --from earliest --count 2)"
 
 # The README's own command, for the program as it stands and with the line that makes it remote.
 command=$(snippet README.md 'java -cp')
@@ -203,7 +197,7 @@ boot_prints 'received shoes' "$url"
 boot_prints "add the dependency com.fasterxml.jackson.core:jackson-annotations:$(grep -oE '[0-9][0-9.]+' <<<"$jackson") " "$url" $json
 boot_prints 'needs Netty 4.2' $listen
 # Only ClientLoop uses these, and the client has a fallback for that class.
-home=$JAVA_HOME run "$(printf 'io/netty/channel/%s\n' 'SingleThreadIoEventLoop.'{'<init>',run} nio/NioIoHandler.newFactory)" \
+run "$(printf 'io/netty/channel/%s\n' 'SingleThreadIoEventLoop.'{'<init>',run} nio/NioIoHandler.newFactory)" \
   -XX:TieredStopAtLevel=1 -cp 'lib/*' "$root/verification/third-party-clients/MissingMembers.java" \
   lib/blipmq-{client,wire,micrometer}-*.jar
 boot_project boot3-json $boot3 "$jackson"
@@ -224,12 +218,12 @@ expect "a program on one busy processor" $'billed: shoes\nprice: 3\nlisted: true
     -cp 'target/classes:lib/*' shop.BusyShop 2>"$work/busy.err")"
 grep -q 'event=audit .*=orders' "$work/busy.err" || fail "SLF4J 1.7 did not get an event's values"
 
-more="$(dependency io.blipmq:blipmq-codecs) $(dependency org.jetbrains.kotlin:kotlin-compiler:2.4.21)" project kotlin
+more="$(dependency io.blipmq:blipmq-codecs) $(dependency org.jetbrains.kotlin:kotlin-compiler:2.5.0)" project kotlin
 cd "$work/kotlin"
 maven dependency:copy-dependencies -DoutputDirectory=lib
 jars=$(printf '%s:' lib/{blipmq,jackson,kotlin-stdlib}-*.jar)
 "$java" -XX:TieredStopAtLevel=1 -cp 'lib/*' org.jetbrains.kotlin.cli.jvm.K2JVMCompiler -no-stdlib -no-reflect \
-  -jvm-target 21 -cp "$jars" -d classes "$root/verification/third-party-clients/KotlinClasses.kt" \
+  -jvm-target 25 -cp "$jars" -d classes "$root/verification/third-party-clients/KotlinClasses.kt" \
   2>"$work/kotlin.err" || fail "the Kotlin classes do not compile"
 expect "the Kotlin classes" checked "$("$java" -cp "${jars}classes" KotlinClassesKt 2>"$work/kotlin.err")"
 expect "the warnings about them" '' "$(cut -d' ' -f1-4 "$work/kotlin.err")"

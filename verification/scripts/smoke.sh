@@ -28,7 +28,7 @@ expect "standard error of two first starts" \
   "Building BlipMQ (first start only) ..." "$(cat first.err second.err)"
 
 # Without the JDK that the build needs, Maven says what to install.
-said=$(cd "blipmq checkout" && mvn -B -N -Djava.release=99 validate 2>&1) && fail "Maven found JDK 99"
+said=$(cd "blipmq checkout" && mvn -B -N -Dmaven.compiler.release=99 validate 2>&1) && fail "Maven found JDK 99"
 grep -q 'ERROR.*requires JDK 99.*apt install' <<<"$said" || fail "without its JDK, Maven says: $said"
 
 # From then on it starts without a word.

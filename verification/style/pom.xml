@@ -16,9 +16,6 @@
   <description>Format and limits of all sources; first in the build, and nobody depends on it.</description>
 
   <properties>
-    <main.release>${java.release}</main.release>
-    <!-- The toolchain's Java. -->
-    <style.java>java</style.java>
     <!-- The formatter lives on the compiler's insides, and Guava on Unsafe. -->
     <test.jvm.unsafe>allow</test.jvm.unsafe>
     <test.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
@@ -39,10 +36,7 @@
 
   <build>
     <plugins>
-      <!--
-        A process of its own on the JDK that compiles: the formatter reads Java with the compiler of
-        the JDK it runs on, so that inside a Maven on an older one it would not know today's syntax.
-      -->
+      <!-- A process of its own, because the formatter needs access to the compiler's packages. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -55,7 +49,7 @@
             </goals>
             <configuration>
               <skip>${style.skip}</skip>
-              <executable>${style.java}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-XX:TieredStopAtLevel=1</argument>
@@ -105,17 +99,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- There is no toolchain if Maven itself runs on a JDK that is new enough. -->
-      <id>maven-on-new-jdk</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <style.java>${java.home}/bin/java</style.java>
-      </properties>
-    </profile>
-  </profiles>
 </project>

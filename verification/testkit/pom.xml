@@ -15,10 +15,6 @@
   <name>BlipMQ test kit</name>
   <description>What tests of several modules share, the promises of a broker as a model above all; no part of the product.</description>
 
-  <properties>
-    <main.release>${java.release}</main.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.blipmq</groupId>

@@ -16,8 +16,7 @@
   <description>Plugins for PIT; run by mutations.py, no part of the product.</description>
 
   <properties>
-    <main.release>${java.release}</main.release>
-    <pitest.version>1.30.2</pitest.version>
+    <pitest.version>1.31.0</pitest.version>
   </properties>
 
   <dependencies>

@@ -15,10 +15,6 @@
   <name>BlipMQ stress programs</name>
   <description>Programs that put a real broker under load; run by the scripts in verification/campaigns, no part of the product.</description>
 
-  <properties>
-    <main.release>${java.release}</main.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.blipmq</groupId>

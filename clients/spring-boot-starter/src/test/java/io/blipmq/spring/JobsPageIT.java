@@ -118,7 +118,7 @@ final class JobsPageIT {
   private static List<String> command(Path file) {
     String name = String.valueOf(file.getFileName());
     String classes = String.valueOf(file.getParent());
-    String[] arguments = {"--release=21", "-cp", CLASS_PATH, "-d", classes, file.toString()};
+    String[] arguments = {"-cp", CLASS_PATH, "-d", classes, file.toString()};
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -323,8 +323,8 @@ public final class Journal implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} Its segments count toward the journal's size, and it is cancelled if the journal
-   * runs short of space.
+   * Returns a snapshot of all confirmed records. Its segments count toward the journal's size, and
+   * it is cancelled if the journal runs short of space.
    */
   @Override
   public LogSnapshot snapshot() {

@@ -3,15 +3,14 @@
  * kind of program and apply the same rules.
  *
  * <pre>
- *   Contract (all combinations) ───┐
+ *   ContractIT (all combinations) ─┐
  *   interleavings (tiny, in Fray) ─┼─▶ Program ─▶ Execution ─▶ Publishers ─▶ Site
  *   Stress (large, for long) ──────┘                  │                       │
  *                                                  Ledger ◀─── Handler ◀─── Readers
  * </pre>
  *
  * <p>The rules are in {@code Ledger}, and {@code Program} says which of them the manual promises
- * for a combination. This is main code so that it compiles for Java 21. The classes that run only
- * under Fray are test code.
+ * for a combination. The classes that run only under Fray are test code.
  */
 @NullMarked
 package io.blipmq.threads;
