@@ -8,6 +8,8 @@ import json
 import math
 import os
 import pickle
+import ssl
+import subprocess
 import tempfile
 import threading
 import time
@@ -18,7 +20,8 @@ from pathlib import Path
 from unittest import mock
 
 import blipmq
-from blipmq import Client, Queue, Refused, Unavailable, _tokens
+from blipmq import Client, Queue, Refused, Unavailable, _keeper, _tokens
+from blipmq._api import path
 from blipmq._client import transport_of
 from http_proxy import HttpProxy
 from support import PATIENCE, Broker, BrokerTest, until
@@ -84,7 +87,13 @@ class TokensTest(BrokerTest):
         key = {"kty": "RSA", "kid": "k", "n": encoded((P * Q).to_bytes(SIZE, "big")), "e": "AQAB"}
         (keys := cls.folder / "keys.json").write_text(json.dumps({"keys": [key]}))
         rights = "publish=#;subscribe=#;groups=*"
-        cls.broker = Broker(AUTH_JWT=f"issuer={ISSUER};audience=blipmq;jwks_file={keys};{rights}")
+        certificate, secret = str(cls.folder / "broker.pem"), str(cls.folder / "broker.key")
+        request = ["openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/CN=broker"]
+        request += ["-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", secret]
+        subprocess.run(request, check=True, capture_output=True)
+        cls.trust = ssl.create_default_context(cafile=certificate)
+        issuer = f"issuer={ISSUER};audience=blipmq;jwks_file={keys};{rights}"
+        cls.broker = Broker(AUTH_JWT=issuer, TLS_CERTIFICATES=certificate, TLS_KEYS=secret)
         cls.addClassCleanup(cls.broker.close)
         cls.api_key = token(3600)
 
@@ -271,6 +280,39 @@ class TokensTest(BrokerTest):
             with self.subTest(variable):
                 self.name = uuid.uuid4().hex[:8]
                 self.check_the_keeper(variable)
+
+    def test_the_keeper_falls_back_on_the_token_that_the_broker_has_accepted(self) -> None:
+        wrong = token(7200, "another")
+        for source in ({"token_file": self.file}, {"token": self.file.read_text}):
+            with self.subTest(source=list(source)):
+                name = uuid.uuid4().hex[:8]
+                self.file.write_text(self.api_key)
+                client = Client(self.broker.address, timeout=PATIENCE, **source)
+                job, receipts = self.running_job(name, client)
+                self.file.write_text(wrong)
+                renewal = transport_of(client).link.renewal
+                renewal._due = 0
+                until(lambda renewal=renewal: renewal.latest() == wrong)
+                self.assert_the_keeper_returns(name, client, job, receipts)
+
+    def test_a_client_and_its_keeper_log_in_over_tls(self) -> None:
+        client = Client(f"https://{self.broker.address}", token=lambda: self.api_key, tls=self.trust, timeout=PATIENCE)
+        self.assert_the_keeper_returns(self.name, client, *self.running_job(self.name, client))
+
+    def running_job(self, name, client):
+        self.configure(name, ack_deadline_ms=3_600_000)
+        job = Queue(name, self.client).enqueue(1)
+        answer = client.request("POST", path("topics", name, "receive", group="workers"))
+        self.assertEqual(job.status(), "running")
+        return job, [each["receipt"] for each in answer["messages"]]
+
+    def assert_the_keeper_returns(self, name, client, job, receipts):
+        """Only the keeper makes requests here, as when a job blocks the worker."""
+        kept = _keeper.KeptGroup(client, name, "workers", None)
+        self.addCleanup(kept.close)
+        kept.keep(receipts)
+        kept.park(receipts)
+        until(lambda: job.status() == "waiting")
 
     def check_the_keeper(self, variable):
         def extended():

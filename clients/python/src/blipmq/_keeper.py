@@ -160,7 +160,7 @@ class KeptGroup:
 
     def _describe_changes(self, pipe: _Pipe) -> None:
         transport = self._transport
-        state = pipe.generation, transport.identity, len(transport.link.certificates), _login(transport)
+        state = pipe.generation, transport.identity, len(transport.link.certificates), _logins(transport)
         if self._described != state:
             self._described = state
             pipe.write("group", self._name, {**self._settings, "client": _describe(transport)})
@@ -205,18 +205,22 @@ class KeptGroup:
                 pipe.write(verb, self._name, receipts)
 
 
-def _login(transport: Transport) -> Json:
-    """Returns the arguments with which the keeper's client logs in."""
+def _logins(transport: Transport) -> list[Json]:
+    """Returns the arguments with which the keeper's client logs in, and then those for a refused new token."""
     key, renewal = transport.credentials[0], transport.link.renewal
+    first: Json
     if isinstance(key, TokenSource) and key.file:
-        return {"token_file": key.file}
-    return {"api_key": renewal.latest() if renewal else key}
+        first = {"token_file": key.file}
+    else:
+        first = {"api_key": renewal.latest() if renewal else key}
+    earlier = renewal.earlier() if renewal else None
+    return [first] if earlier in (None, first.get("api_key")) else [first, {"api_key": earlier}]
 
 
 def _describe(transport: Transport) -> Json:
     """Returns what another process needs to connect as this one does."""
     nodes, _, context = transport.identity
-    description: Json = {"nodes": nodes, "login": _login(transport), "cert": transport.cert}
+    description: Json = {"nodes": nodes, "logins": _logins(transport), "cert": transport.cert}
     if context is not None and transport.own_context:
         # A context cannot be copied. The keeper trusts its authorities, and the servers that it has accepted.
         trusted = set(transport.link.certificates)

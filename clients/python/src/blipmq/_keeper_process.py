@@ -11,6 +11,7 @@ import ssl
 import sys
 import threading
 import time
+from collections import deque
 from contextlib import suppress
 
 from . import _starts
@@ -39,7 +40,7 @@ TIMEOUT_GRACE_SECONDS = 1.0
 
 
 class _Group:
-    """The leases of one group. Only `_send` runs without the lock."""
+    """The leases of one group. Only `_send` and `_send_with` run without the lock."""
 
     def __init__(self, settings: Json) -> None:
         self.configure(settings)
@@ -52,7 +53,11 @@ class _Group:
         self._has_reported = False
 
     def configure(self, settings: Json) -> None:
-        self._extender = Extender(_client(json.dumps(settings["client"])), settings["pattern"], settings["group"])
+        shared = dict(settings["client"])
+        logins = shared.pop("logins")
+        clients = [_client(json.dumps({**shared, "login": login})) for login in logins]
+        #: One for each login. The first is in use, until a request fails.
+        self._extenders = deque(Extender(client, settings["pattern"], settings["group"]) for client in clients)
         self._limit = math.inf if settings["limit"] is None else settings["limit"]
 
     def park(self, first_ticket: int, receipts: list[str]) -> None:
@@ -70,7 +75,7 @@ class _Group:
         for receipt, since in list(self.kept.items()):
             if now - since > self._limit + TIMEOUT_GRACE_SECONDS and receipt not in self.parked:
                 del self.kept[receipt]
-                _report(f"a job in {self._extender.pattern} is not settled after its timeout of {self._limit} s")
+                _report(f"a job in {self._extenders[0].pattern} is not settled after its timeout of {self._limit} s")
         oldest = min(self.kept.values(), default=now)
         if now - oldest < TICK_SECONDS or now < self._next_attempt:
             return
@@ -79,7 +84,7 @@ class _Group:
         send = functools.partial(self._send, kept, oldest, unstarted)
         self._next_attempt = math.inf
         try:
-            transport_of(self._extender.client).link.extending.submit(send)
+            transport_of(self._extenders[0].client).link.extending.submit(send)
         except BaseException:
             self._next_attempt = now
             raise
@@ -91,16 +96,17 @@ class _Group:
             self.parked.pop(receipt, None)
 
     def _send(self, kept: list[str], oldest: float, unstarted: list[str]) -> None:
-        extender, pause = self._extender, 0.0
+        extenders, pause = self._extenders, 0.0
         try:
-            if unstarted:
-                body = {"receipts": unstarted, "release": True}
-                extender.client.request("POST", path("topics", extender.pattern, "nack"), body, timeout=0)
-            extender.read_settings()
-            now = time.monotonic()
-            if now - max(oldest, self._extended) >= extender.interval:
-                extender.extend(kept)
-                self._extended = now
+            for others in reversed(range(len(extenders))):
+                extender = extenders[0]
+                try:
+                    self._send_with(extender, kept, oldest, unstarted)
+                    break
+                except BlipError:
+                    extenders.rotate()
+                    if not others:
+                        raise
             self._has_reported = True
         except BlipError as error:
             pause = min(0.5, extender.interval)
@@ -113,6 +119,16 @@ class _Group:
                 _report(f"cannot reach the broker, so {risk}: {error}{advice}")
         finally:
             self._next_attempt = time.monotonic() + pause
+
+    def _send_with(self, extender: Extender, kept: list[str], oldest: float, unstarted: list[str]) -> None:
+        if unstarted:
+            body = {"receipts": unstarted, "release": True}
+            extender.client.request("POST", path("topics", extender.pattern, "nack"), body, timeout=0)
+        extender.read_settings()
+        now = time.monotonic()
+        if now - max(oldest, self._extended) >= extender.interval:
+            extender.extend(kept)
+            self._extended = now
 
 
 def _report(text: str) -> None:

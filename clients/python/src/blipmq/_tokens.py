@@ -156,6 +156,10 @@ class Renewal:
                     self._start_call()
         return self._token
 
+    def earlier(self) -> str | None:
+        """Returns the token that the broker last accepted, unless it has expired."""
+        return self._accepted if time.monotonic() < self._accepted_expires else None
+
     def token(self, seconds: float) -> str:
         """Waits up to that long for a call that is under way, if it has to. Raises Unavailable."""
         token = self.latest()
