@@ -97,22 +97,25 @@ function processorMicros(pid) {
 
 /** Compares HTTP with a key and with a token, which take turns at going first. */
 async function compare(port, pid, jwt) {
-  const withKey = { name: "a key", credential: KEY, counts: [], micros: 0 };
-  const withToken = { name: "a token", credential: jwt, counts: [], micros: 0 };
+  const withKey = { name: "a key", credential: KEY, counts: [], micros: 0, ownMicros: 0 };
+  const withToken = { name: "a token", credential: jwt, counts: [], micros: 0, ownMicros: 0 };
   for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
     for (const side of round % 2 ? [withKey, withToken] : [withToken, withKey]) {
-      const before = processorMicros(pid);
+      const [before, ownBefore] = [pid, "self"].map(processorMicros);
       const count = await publishes(port, side.credential);
       if (round >= 0) {
         side.counts.push(count);
         side.micros += processorMicros(pid) - before;
+        side.ownMicros += processorMicros("self") - ownBefore;
       }
     }
   }
-  for (const { name, counts, micros } of [withKey, withToken]) {
+  for (const { name, counts, micros, ownMicros } of [withKey, withToken]) {
     const total = counts.reduce((sum, count) => sum + count);
-    const [rate, cost] = [(total / ROUNDS / SECONDS).toFixed(0), (micros / total).toFixed(1)];
-    console.log(`HTTP with ${name}: ${rate} publishes a second, ${cost} µs of the broker's processor time each`);
+    console.log(
+      `HTTP with ${name}: ${(total / ROUNDS / SECONDS).toFixed(0)} publishes a second; processor time for each: ` +
+        `${(micros / total).toFixed(1)} µs in the broker, ${(ownMicros / total).toFixed(1)} µs in this program`,
+    );
   }
   const ratios = withToken.counts.map((count, round) => count / withKey.counts[round]).sort((a, b) => a - b);
   const [low, median, high] = [1, 2, 3].map((quarter) => ratios[(quarter * ROUNDS) >> 2].toFixed(2));
