@@ -100,9 +100,13 @@ public record Access(Principal principal, GatewayStats stats) {
 
   /** Like {@link #sent(Message)}, for a batch. */
   public List<Message> sent(List<Message> messages) {
-    return principal.permissions().namesInbox() || principal.isJwt()
-        ? messages.stream().map(this::sent).toList()
-        : messages;
+    if (principal.permissions().namesInbox()) {
+      return messages.stream().map(this::sent).toList();
+    }
+    if (principal.isJwt()) {
+      messages.forEach(this::checkReplyTopic);
+    }
+    return messages;
   }
 
   /**

@@ -43,6 +43,7 @@ final class HttpConnection extends Connection {
 
   private final HttpContext httpContext;
   private final RequestGate requestGate;
+  private final LastToken lastToken = new LastToken();
   private @Nullable ResponseWriter responseWriter;
   private @Nullable RequestTimer timer;
 
@@ -138,7 +139,7 @@ final class HttpConnection extends Connection {
     head = request;
     discarded = 0;
     transmission().begin(request);
-    admit(request, RequestAdmission.of(request, httpContext));
+    admit(request, RequestAdmission.of(request, httpContext, lastToken));
   }
 
   private void admit(HttpRequest request, RequestAdmission decision) {
@@ -177,7 +178,7 @@ final class HttpConnection extends Connection {
     if (state != State.WAITING) {
       return;
     }
-    admit(request, waiting.outcome(request, httpContext));
+    admit(request, waiting.outcome(request, httpContext, lastToken));
     while (state != State.WAITING && !early.isEmpty()) {
       HttpContent content = early.removeFirst();
       try {

@@ -25,13 +25,13 @@ sealed interface RequestAdmission {
 
   /** The request's JWT waits for its signing key. If it is valid, the request is decided anew. */
   record Waiting(CompletableFuture<Principal> login) implements RequestAdmission {
-    RequestAdmission outcome(HttpRequest head, HttpContext httpContext) {
+    RequestAdmission outcome(HttpRequest head, HttpContext httpContext, LastToken lastToken) {
       try {
         var ignored = ApiKey.now(login);
       } catch (BlipException e) {
         return new Answered(Problem.of(e).response());
       }
-      return of(head, httpContext);
+      return of(head, httpContext, lastToken);
     }
   }
 
@@ -47,18 +47,19 @@ sealed interface RequestAdmission {
     }
   }
 
-  static RequestAdmission of(HttpRequest head, HttpContext httpContext) {
+  static RequestAdmission of(HttpRequest head, HttpContext httpContext, LastToken lastToken) {
     if (!head.decoderResult().isSuccess()) {
       return new Answered(unreadable(head.decoderResult().cause()).response());
     }
     try {
-      return admit(head, httpContext);
+      return admit(head, httpContext, lastToken);
     } catch (BlipException e) {
       return new Answered(Problem.of(e).response());
     }
   }
 
-  private static RequestAdmission admit(HttpRequest head, HttpContext httpContext) {
+  private static RequestAdmission admit(
+      HttpRequest head, HttpContext httpContext, LastToken lastToken) {
     checkHost(head, httpContext);
     boolean upgrade = httpContext.upgrade().isWanted(head);
     if (!httpContext
@@ -88,7 +89,7 @@ sealed interface RequestAdmission {
     Optional<Routes.Match> match =
         asks ? Optional.empty() : httpContext.routes().find(head.method(), path);
     if (match.isPresent()) {
-      return admit(head, httpContext, requestTarget, match.get());
+      return admit(head, httpContext, requestTarget, match.get(), lastToken);
     }
     String allowed = httpContext.routes().allowed(path);
     if (allowed.isEmpty()) {
@@ -121,7 +122,11 @@ sealed interface RequestAdmission {
   }
 
   private static RequestAdmission admit(
-      HttpRequest head, HttpContext httpContext, RequestTarget requestTarget, Routes.Match match) {
+      HttpRequest head,
+      HttpContext httpContext,
+      RequestTarget requestTarget,
+      Routes.Match match,
+      LastToken lastToken) {
     // Health checks of load balancers often send no Host header.
     if (!match.route().open()
         && head.protocolVersion().isKeepAliveDefault()
@@ -131,7 +136,7 @@ sealed interface RequestAdmission {
     CompletableFuture<Principal> login =
         match.route().open()
             ? CompletableFuture.completedFuture(Principal.NOBODY)
-            : login(match.route(), head, requestTarget.query(), httpContext.services());
+            : login(match.route(), head, requestTarget.query(), httpContext.services(), lastToken);
     if (!login.isDone()) {
       return new Waiting(login);
     }
@@ -148,8 +153,17 @@ sealed interface RequestAdmission {
 
   /** Identifies a logged-in browser by its cookie, and any other client by its API key. */
   private static CompletableFuture<Principal> login(
-      Routes.Route route, HttpRequest head, Query query, GatewayServices services) {
+      Routes.Route route,
+      HttpRequest head,
+      Query query,
+      GatewayServices services,
+      LastToken lastToken) {
+    Optional<Principal> repeated = lastToken.find(head.headers(), services);
+    if (repeated.isPresent()) {
+      return CompletableFuture.completedFuture(repeated.get());
+    }
     Optional<String> key = ApiKey.of(head, query);
+    lastToken.note(head.headers(), key, services);
     boolean token = key.filter(Token::isToken).isPresent();
     if (token && !(route.endpoint() instanceof Endpoint.ForTokens)) {
       services.stats().countNotPermitted();

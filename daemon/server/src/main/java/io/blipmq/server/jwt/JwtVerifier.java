@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Verifies tokens against the {@code [[auth.jwt]]} tables. Any thread; never blocks. */
 public final class JwtVerifier implements JwtLogins, AutoCloseable {
@@ -85,7 +86,7 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
   public CompletableFuture<Principal> verify(String token) {
     String text = ApiKeys.stripped(token);
     var key = new VerifiedTokens.Key(text);
-    Optional<Principal> known = verified.find(key, clock.millis());
+    Optional<Principal> known = verified.find(key).flatMap(one -> one.at(clock.millis()));
     try {
       return known.isPresent()
           ? completedFuture(known.get())
@@ -93,6 +94,12 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  @Override
+  public Supplier<Optional<Principal>> recheck(String token) {
+    var entry = verified.find(new VerifiedTokens.Key(ApiKeys.stripped(token)));
+    return () -> entry.flatMap(one -> one.at(clock.millis()));
   }
 
   private CompletableFuture<Principal> verify(SignedToken token, VerifiedTokens.Key key) {

@@ -1,9 +1,9 @@
 package io.blipmq.server.jwt;
 
 import com.nimbusds.jose.jwk.JWKSet;
+import io.blipmq.gateway.connection.auth.ConstantTime;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.server.config.ApiKeys;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
@@ -30,59 +30,47 @@ final class VerifiedTokens {
 
   /** A token in the form in which it is remembered: its start, and the digest of the rest. */
   static final class Key {
-    private final ByteBuffer start;
+    private final byte[] start;
     private final ApiKeys.Digest rest;
 
     Key(String token) {
       int signature = token.indexOf('.', token.indexOf('.') + 1) + 1;
       int split = Math.min(signature, MAX_START_CHARS);
-      start = ByteBuffer.wrap(token.substring(0, split).getBytes(StandardCharsets.UTF_8));
+      start = token.substring(0, split).getBytes(StandardCharsets.UTF_8);
       rest = ApiKeys.Digest.of(token.substring(split));
     }
 
     /** Compares in constant time. */
     @Override
     public boolean equals(Object other) {
-      if (!(other instanceof Key key && rest.equals(key.rest) && size() == key.size())) {
-        return false;
-      }
-      long difference = 0;
-      int at = 0;
-      for (; at <= size() - Long.BYTES; at += Long.BYTES) {
-        difference |= start.getLong(at) ^ key.start.getLong(at);
-      }
-      for (; at < size(); at++) {
-        difference |= start.get(at) ^ key.start.get(at);
-      }
-      return difference == 0;
+      return other instanceof Key key
+          && rest.equals(key.rest)
+          && ConstantTime.isEqual(start, key.start);
     }
 
     @Override
     public int hashCode() {
       return rest.hashCode();
     }
-
-    private int size() {
-      return start.limit();
-    }
   }
 
-  private record Entry(Principal principal, SigningKeys issuer, JWKSet keys) {}
+  record Entry(Principal principal, SigningKeys issuer, JWKSet keys) {
+    /** Returns the principal, unless the token has expired or its issuer's keys have changed. */
+    @SuppressWarnings("ReferenceEquality") // other keys are another instance
+    Optional<Principal> at(long nowMillis) {
+      return nowMillis < principal.expiresMillis() && keys == issuer.current()
+          ? Optional.of(principal)
+          : Optional.empty();
+    }
+  }
 
   private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
 
   /** Guarded by this. */
   private long bytes;
 
-  /** Returns a token's principal, unless it has expired or its issuer's keys have changed. */
-  @SuppressWarnings("ReferenceEquality") // other keys are another instance
-  Optional<Principal> find(Key token, long nowMillis) {
-    Entry entry = entries.get(token);
-    return entry != null
-            && nowMillis < entry.principal.expiresMillis()
-            && entry.keys == entry.issuer.current()
-        ? Optional.of(entry.principal)
-        : Optional.empty();
+  Optional<Entry> find(Key token) {
+    return Optional.ofNullable(entries.get(token));
   }
 
   /** Adds a token that these keys of an issuer have verified. */
@@ -91,7 +79,7 @@ final class VerifiedTokens {
         (long) principal.name().length()
             + principal.permissions().toString().length()
             + principal.claimsHint().length();
-    long size = ENTRY_BYTES + token.size() + BYTES_PER_CHAR * chars;
+    long size = ENTRY_BYTES + token.start.length + BYTES_PER_CHAR * chars;
     synchronized (this) {
       if (bytes + size > MAX_BYTES) {
         entries.clear();

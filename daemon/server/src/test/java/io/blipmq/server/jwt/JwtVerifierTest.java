@@ -190,7 +190,10 @@ final class JwtVerifierTest {
     Principal first = verifier.verify(token).resultNow();
     now = Instant.ofEpochMilli(1_999_999);
     assertThat(verifier.verify(token).resultNow()).isSameAs(first);
+    var recheck = verifier.recheck(token);
+    assertThat(recheck.get()).containsSame(first);
     now = Instant.ofEpochSecond(2_000);
+    assertThat(recheck.get()).isEmpty();
     refuses(verifier, token, "the token has expired");
   }
 

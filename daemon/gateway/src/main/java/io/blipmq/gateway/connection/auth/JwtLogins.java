@@ -3,6 +3,7 @@ package io.blipmq.gateway.connection.auth;
 import io.blipmq.api.BlipException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Identifies clients by the JSON Web Tokens of identity providers. Any thread; never blocks. */
 public interface JwtLogins {
@@ -37,6 +38,14 @@ public interface JwtLogins {
    *     {@link BlipException.SigningKeyUnavailable} if its signing key cannot be fetched now
    */
   CompletableFuture<Principal> verify(String token);
+
+  /**
+   * Returns a cheap check for a token that {@link #verify} has accepted. The check gives its
+   * principal until it expires or its issuer's keys change. An empty result calls for verifying it.
+   */
+  default Supplier<Optional<Principal>> recheck(String token) {
+    return Optional::empty;
+  }
 
   /**
    * Returns a principal whose token is gone, for work that was permitted when it logged in, such as
