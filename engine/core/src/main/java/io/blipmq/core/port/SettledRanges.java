@@ -187,7 +187,7 @@ public final class SettledRanges {
         list.add(to);
       }
     });
-    return List.copyOf(list);
+    return list;
   }
 
   /** Returns the ranges above the floor as pairs of from and to, as the journal stores them. */
@@ -200,6 +200,6 @@ public final class SettledRanges {
       list.add(from);
       list.add(to);
     });
-    return list;
+    return List.copyOf(list);
   }
 }
