@@ -623,7 +623,7 @@
 
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.8.0</version>
+          <version>3.7.0</version> <!-- Later ones do not run on Maven 3.8, whose users need the message. -->
           <executions>
             <execution>
               <id>tools-are-new-enough</id>

@@ -13,7 +13,7 @@
     <dependency>
       <groupId>com.hivemq</groupId>
       <artifactId>hivemq-community-edition-embedded</artifactId>
-      <version>2026.6</version>
+      <version>2026.5</version> <!-- The extension SDK of 2026.6 is not available. -->
     </dependency>
   </dependencies>
 </project>
