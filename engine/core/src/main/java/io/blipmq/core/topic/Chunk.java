@@ -303,14 +303,35 @@ public final class Chunk {
     RingSlots copies = ringSlots;
     if (copies != null && !lent) {
       copies.release();
-    } else if (copies != null) {
+    } else if (leaveRing()) {
       Blocking.reached(HistoryRing.Path.CUT_OFF_LENT_RECORDS);
     }
     return following;
   }
 
-  boolean isInRing() {
-    return ringSlots != null;
+  /**
+   * Takes its messages over from the ring; false if it has none there. Requires the partition's
+   * lock. A chunk that no longer counts must do this, or the ring would keep it alive.
+   */
+  boolean leaveRing() {
+    RingSlots copies = ringSlots;
+    if (copies == null) {
+      return false;
+    }
+    for (int slot = 0; slot < messages.length; slot++) {
+      if (copies.has(slot)) {
+        putArrival(base + slot, copies.arrival(slot));
+        SLOT.setRelease(messages, slot, Objects.requireNonNull(copies.message(slot)));
+      }
+    }
+    ringSlots = null;
+    copies.disown();
+    return true;
+  }
+
+  /** Returns null if none of its messages is in the ring. */
+  @Nullable RingSlots ringSlots() {
+    return ringSlots;
   }
 
   /** Keeps its messages readable after it is cut off. */
@@ -362,11 +383,15 @@ public final class Chunk {
     return messages.length;
   }
 
-  /** Fills or empties a slot that is not visible. */
+  /**
+   * Fills or empties a slot that is not visible. An emptied slot keeps its arrival number, because
+   * a resume searches by those.
+   */
   void put(long offset, @Nullable Message message, long deadlineNanos) {
     int slot = (int) (offset - base);
     RingSlots copies = ringSlots;
-    if (copies != null) {
+    if (copies != null && copies.has(slot)) {
+      putArrival(offset, copies.arrival(slot));
       copies.clear(slot);
     }
     messages[slot] = message;
@@ -383,17 +408,6 @@ public final class Chunk {
       ringSlots = copies;
     }
     return fits;
-  }
-
-  /** Takes a message over from the ring. */
-  void fill(int slot, Message message, long arrival) {
-    putArrival(base + slot, arrival);
-    SLOT.setRelease(messages, slot, message);
-  }
-
-  /** Notes that it has taken over all of them. */
-  void leftRing() {
-    ringSlots = null;
   }
 
   void putDeadline(long offset, long deadlineNanos) {

@@ -5,10 +5,10 @@ import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Environment;
 import java.lang.invoke.VarHandle;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.LinkedHashSet;
 import java.util.Objects;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,13 +55,11 @@ public final class HistoryRing {
     REFUSED_IN_RING
   }
 
-  private record Page(Bytes bytes, List<RingSlots> owners) {}
-
-  private static final class Bytes implements Message.PayloadReader {
+  private static final class Page implements Message.PayloadReader {
     final byte[] array;
     int used;
 
-    Bytes(int size) {
+    Page(int size) {
       array = new byte[size];
     }
 
@@ -77,6 +75,13 @@ public final class HistoryRing {
 
   /** The pages by number, modulo the length. Written under the lock. */
   private final @Nullable Page[] pages;
+
+  /**
+   * The owners in the order of their first records. Each leaves as soon as its chunk stops
+   * counting, because it keeps far more memory alive than its records may take.
+   */
+  @GuardedBy("this")
+  private final SequencedSet<RingSlots> owners = new LinkedHashSet<>();
 
   /** The number of the oldest page. Written under the lock. */
   private volatile long start;
@@ -131,19 +136,20 @@ public final class HistoryRing {
   synchronized long append(byte[] prefix, Message message, @Nullable RingSlots owner) {
     int length = prefix.length + message.size();
     Page page = open;
-    if (page == null || page.bytes.used + length >= 1 << pageShift) {
+    if (page == null || page.used + length >= 1 << pageShift) {
       page = length < 1 << pageShift ? nextPage() : null;
       if (page == null) {
         return -1;
       }
     }
-    long position = ((end - 1) << pageShift) + page.bytes.used;
+    long position = ((end - 1) << pageShift) + page.used;
     if (prefix.length > 0) {
-      page.bytes.read(prefix, 0, prefix.length);
+      page.read(prefix, 0, prefix.length);
     }
-    message.readPayload(page.bytes);
+    message.readPayload(page);
     if (owner != null) {
-      page.owners.add(owner);
+      owner.firstPage = end - 1;
+      owners.add(owner);
     }
     return position;
   }
@@ -152,11 +158,11 @@ public final class HistoryRing {
   private @Nullable Page nextPage() {
     open = null;
     Page page;
-    if (start < end && oldestOwner() == null) {
+    if (start < end && ownerBefore(start + 1) == null) {
       page = removeOldest();
       Blocking.reached(Path.RECYCLED_PAGE);
     } else if (end - start < allowedPages()) {
-      page = new Page(new Bytes(1 << pageShift), new ArrayList<>());
+      page = new Page(1 << pageShift);
     } else {
       crowded = true;
       return null;
@@ -177,19 +183,16 @@ public final class HistoryRing {
     return (int) (page % pages.length);
   }
 
-  /** Returns an owner that still needs the oldest page, or null. There must be a page. */
+  /** Returns the oldest owner if it needs a page before this one; otherwise null. */
   @GuardedBy("this")
-  private @Nullable RingSlots oldestOwner() {
-    return owner(start);
+  private @Nullable RingSlots ownerBefore(long page) {
+    RingSlots oldest = owners.isEmpty() ? null : owners.getFirst();
+    return oldest != null && oldest.firstPage < page ? oldest : null;
   }
 
-  @GuardedBy("this")
-  private @Nullable RingSlots owner(long page) {
-    List<RingSlots> owners = Objects.requireNonNull(pages[cell(page)]).owners;
-    while (!owners.isEmpty() && owners.getLast().isReleased()) {
-      owners.removeLast();
-    }
-    return owners.isEmpty() ? null : owners.getLast();
+  /** Lets the pages of an owner be recycled. */
+  synchronized void forget(RingSlots owner) {
+    owners.remove(owner);
   }
 
   @GuardedBy("this")
@@ -199,7 +202,7 @@ public final class HistoryRing {
     start = number + 1;
     VarHandle.storeStoreFence();
     pages[cell(number)] = null;
-    page.bytes.used = 0;
+    page.used = 0;
     if (number + 1 == end) {
       open = null;
     }
@@ -213,7 +216,7 @@ public final class HistoryRing {
       return null;
     }
     int from = (int) position & ((1 << pageShift) - 1);
-    byte[] copy = Arrays.copyOfRange(page.bytes.array, from, from + length);
+    byte[] copy = Arrays.copyOfRange(page.array, from, from + length);
     VarHandle.acquireFence();
     return position >> pageShift < start ? null : copy;
   }
@@ -237,16 +240,10 @@ public final class HistoryRing {
   /** Frees the pages beyond those allowed, and returns an owner of them or of the spare ones. */
   private synchronized @Nullable RingSlots inTheWay(long until) {
     long allowed = Math.max(0, allowedPages());
-    while (end - start > allowed && oldestOwner() == null) {
+    while (end - start > allowed && ownerBefore(start + 1) == null) {
       removeOldest();
     }
-    for (long page = start; page < Math.min(until, end - allowed + SPARE_PAGES); page++) {
-      RingSlots owner = owner(page);
-      if (owner != null) {
-        return owner;
-      }
-    }
-    return null;
+    return ownerBefore(Math.min(until, end - allowed + SPARE_PAGES));
   }
 
   /**
@@ -258,7 +255,7 @@ public final class HistoryRing {
     crowded = true;
     makeRoom();
     synchronized (this) {
-      while (start < end && oldestOwner() == null) {
+      while (start < end && ownerBefore(start + 1) == null) {
         removeOldest();
       }
       long begun = end - roundEnd;

@@ -4,7 +4,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.port.Blocking;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +41,9 @@ final class RingSlots {
 
   /** Negative until the first message is in the ring. */
   private long firstPosition = -1;
+
+  /** The page of its first record. Guarded by the ring's lock. */
+  long firstPage;
 
   /** The time from each message's creation to its receipt; null while all are 0. */
   private int @Nullable [] lagsMillis;
@@ -102,10 +104,8 @@ final class RingSlots {
 
   /** Empties a slot that is not visible. */
   void clear(int slot) {
-    if (has(slot)) {
-      Blocking.reached(HistoryRing.Path.REFUSED_IN_RING);
-    }
     entries[2 * slot] = 0;
+    Blocking.reached(HistoryRing.Path.REFUSED_IN_RING);
   }
 
   boolean has(int slot) {
@@ -116,7 +116,8 @@ final class RingSlots {
   @Nullable Message message(int slot) {
     long entry = entries[2 * slot];
     long position = firstPosition + (entries[2 * slot + 1] & Integer.MAX_VALUE);
-    byte[] record = isReleased() ? null : ring.copy(position, (int) entry >> SIZE_BITS & SIZE_MASK);
+    int length = (int) entry >> SIZE_BITS & SIZE_MASK;
+    byte[] record = chunk == null ? null : ring.copy(position, length);
     if (record == null) {
       return null;
     }
@@ -157,14 +158,7 @@ final class RingSlots {
     lock.lock();
     try {
       Chunk owner = chunk;
-      if (owner != null) {
-        for (int slot = 0; slot < owner.size(); slot++) {
-          if (has(slot)) {
-            owner.fill(slot, Objects.requireNonNull(message(slot)), arrival(slot));
-          }
-        }
-        owner.leftRing();
-        chunk = null;
+      if (owner != null && owner.leaveRing()) {
         Blocking.reached(HistoryRing.Path.MOVED_OUT_OF_RING);
       }
     } finally {
@@ -174,13 +168,14 @@ final class RingSlots {
 
   /** Lets the ring recycle the records, because nobody can read them anymore. */
   void release() {
-    chunk = null;
+    disown();
     Blocking.reached(HistoryRing.Path.RELEASED_RECORDS);
   }
 
-  /** Any thread. */
-  boolean isReleased() {
-    return chunk == null;
+  /** Gives up the records. */
+  void disown() {
+    chunk = null;
+    ring.forget(this);
   }
 
   /** Loads the memory of a slot's entry; see {@link PartitionPrefetch}. */

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -11,6 +12,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -295,7 +297,7 @@ final class HistoryRingTest {
 
   private boolean hasCopies(String topic) {
     Chunk chunk = partition(topic).resume(partition(topic).firstInMemory()).chunk();
-    while (chunk != null && !chunk.isInRing()) {
+    while (chunk != null && chunk.ringSlots() == null) {
       chunk = chunk.next();
     }
     return chunk != null;
@@ -340,6 +342,107 @@ final class HistoryRingTest {
     assertThat(ring().bytes()).isLessThanOrEqualTo(RING_BYTES);
     flood(100);
     assertThat(scan("t/0")).isEqualTo(texts("t/0", 0, end));
+  }
+
+  @Test
+  void aResumeSkipsNothingBeforeARefusedMessageAtTheEndOfAChunk() {
+    qos = QoS.AT_LEAST_ONCE;
+    flood(200);
+    Partition partition = partition("t/0");
+    Chunk chunk = partition.lastChunk();
+    var finished = new ArrivalMark(chunk.arrival(end - 1), Long.MAX_VALUE, 0);
+    while (partition.visible() < chunk.end() - 1) {
+      engine.publish("t/0", "missed").confirmed();
+    }
+
+    log.automatic(false);
+    Engine.Answer refused = engine.send("t/0", Message.of("refused"));
+    // A later message keeps the empty slot from being reused.
+    engine.send("t/0", Engine.qos0("later"));
+    log.failWith(new BlipException.StorageFull("full"));
+    log.automatic(true);
+    log.settle();
+
+    assertThat(refused.refusal).isNotNull();
+    assertThat(chunk.ringSlots()).isNotNull();
+    assertThat(partition.arrivals().seek(finished).position().offset()).isEqualTo(end);
+  }
+
+  /** Watches the newest chunk of a topic without lending it. */
+  private WeakReference<RingSlots> newestSlots(String topic) {
+    return new WeakReference<>(Objects.requireNonNull(partition(topic).lastChunk().ringSlots()));
+  }
+
+  private static void awaitCollection(WeakReference<?> garbage) {
+    await()
+        .until(() -> {
+          System.gc();
+          return garbage.refersTo(null);
+        });
+  }
+
+  @Test
+  void emptyMessagesLeaveNothingBehindThoughTheyFillNoPage() {
+    flood(200);
+    WeakReference<RingSlots> slots = newestSlots("t/0");
+
+    for (int i = 0; i < 2_000; i++) {
+      for (int topic = 0; topic < 20; topic++) {
+        engine.send("t/" + topic, Engine.qos0(""));
+      }
+    }
+
+    awaitCollection(slots);
+  }
+
+  @Test
+  void theRingDoesNotKeepALentChunkThatHasBeenCutOff() {
+    flood(200);
+    WeakReference<RingSlots> slots = newestSlots("t/0");
+    assertThat(scan("t/0")).hasSize(200);
+
+    for (int i = 0; i < 2_000; i++) {
+      engine.send("t/0", Engine.qos0("later"));
+    }
+
+    awaitCollection(slots);
+  }
+
+  @Test
+  void theRingDoesNotKeepTheMessagesOfADeletedTopic() {
+    flood(200);
+    assertThat(hasCopies("t/0")).isTrue();
+    WeakReference<Message> large = publishLarge("t/0");
+
+    engine.broker.admin().delete("t/0");
+    passRounds(2);
+
+    awaitCollection(large);
+  }
+
+  private WeakReference<Message> publishLarge(String topic) {
+    Message message = Message.builder(new byte[100_000]).qos(qos).build();
+    engine.publish(topic, message).confirmed();
+    return new WeakReference<>(message);
+  }
+
+  @Test
+  void theRingDoesNotKeepAChunkThatARefusedBatchHasBegun() {
+    qos = QoS.AT_LEAST_ONCE;
+    flood(200);
+    Partition partition = partition("t/0");
+    while (partition.visible() < partition.lastChunk().end() - 1) {
+      engine.publish("t/0", "stored").confirmed();
+    }
+
+    log.automatic(false);
+    engine.send("t/0", Message.of("refused"), Message.of("in the next chunk"));
+    WeakReference<RingSlots> slots = newestSlots("t/0");
+    log.failWith(new BlipException.StorageFull("full"));
+    log.automatic(true);
+    log.settle();
+
+    awaitCollection(slots);
   }
 
   @Test
