@@ -8,8 +8,8 @@ import io.blipmq.core.port.Blocking;
  * whether its messages go into the {@link HistoryRing}. Guarded by the partition's lock.
  *
  * <p>The share does not apply to messages that somebody relies on: those of a topic that has a
- * retention or holds publishers back, and without a journal, fresh results and unread QoS 1
- * messages. Readers keep their backlogs, whatever the history loses.
+ * retention or holds publishers back, results that wait for a full journal, and without a journal,
+ * fresh results and unread QoS 1 messages. Readers keep their backlogs, whatever the history loses.
  */
 final class HistoryShare {
   /** The ring is for partitions that get at most this fraction of the published bytes. */
@@ -78,7 +78,9 @@ final class HistoryShare {
     return !partition.isRemoved()
         && !history.exact()
         && topic.options().whenFull() == WhenFull.EVICT_OLDEST
-        && (partition.services().journaled() || !topic.hasFreshResults());
+        && !(partition.services().journaled()
+            ? partition.services().unwritten().watches(topic)
+            : topic.hasFreshResults());
   }
 
   /** Returns the partition's bytes before the first chunk that the share must not remove. */

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
@@ -181,6 +182,25 @@ final class HistoryBudgetTest {
     engine.advance(Duration.ofSeconds(1));
 
     assertThat(offsets(engine.reader("t/0", LATE))).isEqualTo(upTo(400));
+  }
+
+  @Test
+  void resultsThatWaitForAFullJournalStayReadable() {
+    var log = new MemoryLog();
+    engine = Engine.on(CONFIG, log);
+    flood("t/", 200, QoS.AT_MOST_ONCE);
+    engine.publish("results/r", Engine.keyed("first", "stored")).confirmed();
+    var full = new BlipException.StorageFull("full");
+    log.failWith(full);
+    assertThat(engine.publish("results/r", Engine.keyed("0", "refused")).refusal).isNotNull();
+    log.refuseAtOnce(full);
+
+    for (int job = 0; job < 200; job++) {
+      var result = Message.builder(new byte[MESSAGE_BYTES]).key("" + job).qos(QoS.AT_MOST_ONCE);
+      engine.publish("results/r", result.build()).confirmed();
+    }
+
+    assertThat(inMemory("results/r")).isGreaterThanOrEqualTo(200);
   }
 
   @Test
