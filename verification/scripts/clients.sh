@@ -21,8 +21,6 @@ package netcat-openbsd nc
 package iproute2 ip
 package systemd systemd-analyze
 package chromium chromium
-package nodejs node
-package npm npm
 PATH=$PATH:/usr/sbin package mosquitto mosquitto
 package mosquitto-clients mosquitto_rr
 PATH=$PATH:/usr/sbin package nats-server nats-server
