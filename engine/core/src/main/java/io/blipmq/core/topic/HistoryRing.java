@@ -6,9 +6,7 @@ import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Environment;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
 import java.util.Objects;
-import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,11 +75,14 @@ public final class HistoryRing {
   private final @Nullable Page[] pages;
 
   /**
-   * The owners in the order of their first records. Each leaves as soon as its chunk stops
-   * counting, because it keeps far more memory alive than its records may take.
+   * The ends of the list of owners, which is in the order of their first records. Each leaves as
+   * soon as its chunk stops counting, because it keeps far more memory alive than its records take.
    */
   @GuardedBy("this")
-  private final SequencedSet<RingSlots> owners = new LinkedHashSet<>();
+  private @Nullable RingSlots oldest;
+
+  @GuardedBy("this")
+  private @Nullable RingSlots newest;
 
   /** The number of the oldest page. Written under the lock. */
   private volatile long start;
@@ -149,7 +150,7 @@ public final class HistoryRing {
     message.readPayload(page);
     if (owner != null) {
       owner.firstPage = end - 1;
-      owners.add(owner);
+      remember(owner);
     }
     return position;
   }
@@ -186,13 +187,37 @@ public final class HistoryRing {
   /** Returns the oldest owner if it needs a page before this one; otherwise null. */
   @GuardedBy("this")
   private @Nullable RingSlots ownerBefore(long page) {
-    RingSlots oldest = owners.isEmpty() ? null : owners.getFirst();
     return oldest != null && oldest.firstPage < page ? oldest : null;
   }
 
-  /** Lets the pages of an owner be recycled. */
+  @GuardedBy("this")
+  private void remember(RingSlots owner) {
+    owner.older = newest;
+    if (newest == null) {
+      oldest = owner;
+    } else {
+      newest.newer = owner;
+    }
+    newest = owner;
+  }
+
+  /** Lets the pages of an owner be recycled. Call it once. */
   synchronized void forget(RingSlots owner) {
-    owners.remove(owner);
+    RingSlots before = owner.older;
+    RingSlots after = owner.newer;
+    assert before != null || oldest == owner;
+    if (before == null) {
+      oldest = after;
+    } else {
+      before.newer = after;
+    }
+    if (after == null) {
+      newest = before;
+    } else {
+      after.older = before;
+    }
+    owner.older = null;
+    owner.newer = null;
   }
 
   @GuardedBy("this")

@@ -42,8 +42,13 @@ final class RingSlots {
   /** Negative until the first message is in the ring. */
   private long firstPosition = -1;
 
-  /** The page of its first record. Guarded by the ring's lock. */
+  /**
+   * The page of its first record, and its neighbors among the owners. Guarded by the ring's lock.
+   */
   long firstPage;
+
+  @Nullable RingSlots older;
+  @Nullable RingSlots newer;
 
   /** The time from each message's creation to its receipt; null while all are 0. */
   private int @Nullable [] lagsMillis;
