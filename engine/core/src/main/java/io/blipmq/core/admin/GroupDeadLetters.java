@@ -71,7 +71,7 @@ final class GroupDeadLetters {
 
   private List<Source> ofPattern(String pattern, String group) {
     List<Source> found =
-        registry.deadLetters().topics().of(TopicName.checkPattern(pattern), group).toList();
+        registry.deadLetters().topics().allOf(TopicName.checkPattern(pattern), group).toList();
     if (found.isEmpty() && registry.subscriptions().named(pattern, group).isEmpty()) {
       throw registry.subscriptions().noGroup(pattern, group);
     }

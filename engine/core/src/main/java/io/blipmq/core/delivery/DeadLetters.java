@@ -102,12 +102,15 @@ public final class DeadLetters {
     return name.getBytes(StandardCharsets.UTF_8).length > TopicName.MAX_BYTES;
   }
 
-  /** Tells a group's dead letters from those of others in its dead-letter topic. */
+  /**
+   * Tells a group's dead letters from those of others in its dead-letter topic. A message with the
+   * most headers has no room for its origin, and must still be resent or discarded.
+   */
   public static Predicate<Message> own(String topic, String group) {
     return isHashed(topic, group)
         ? letter ->
-            topic.equals(letter.headers().getOrNull(TOPIC))
-                && group.equals(letter.headers().getOrNull(SUBSCRIPTION))
+            topic.equals(letter.headers().get(TOPIC).orElse(topic))
+                && group.equals(letter.headers().get(SUBSCRIPTION).orElse(group))
         : letter -> true;
   }
 

@@ -9,7 +9,10 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -57,11 +60,23 @@ public final class DeadLetterTopics {
       return registry.topics().awake(DeadLetters.topic(pattern, group)).stream()
           .map(letters -> source(pattern, group, letters.partitions().getFirst()));
     }
+    return ofPattern(pattern, group, false);
+  }
+
+  /**
+   * Like {@link #of} for a pattern, with a source for each topic that shares a name of hashes. It
+   * reads all pending dead letters under such a name, and each of its sources counts them all.
+   */
+  public Stream<Source> allOf(String pattern, String group) {
+    return ofPattern(pattern, group, true);
+  }
+
+  private Stream<Source> ofPattern(String pattern, String group, boolean readsAll) {
     String suffix = "/" + group;
     String hashedSuffix = "/" + Integer.toHexString(group.hashCode());
     return matching(pattern)
         .filter(letters -> letters.name().endsWith(suffix) || letters.name().endsWith(hashedSuffix))
-        .map(this::source)
+        .flatMap(letters -> sources(letters, readsAll).stream())
         .filter(one -> one.group().equals(group) && TopicName.matches(pattern, one.topic()));
   }
 
@@ -129,6 +144,10 @@ public final class DeadLetterTopics {
   }
 
   private Source source(BrokerTopic letters) {
+    return sources(letters, false).getFirst();
+  }
+
+  private List<Source> sources(BrokerTopic letters, boolean readsAll) {
     String name = letters.name();
     int slash = name.lastIndexOf('/');
     Source named =
@@ -138,16 +157,16 @@ public final class DeadLetterTopics {
             letters.partitions().getFirst());
     boolean hashed =
         name.startsWith(HASHED) && HASHES.matcher(name.substring(HASHED.length())).matches();
-    return hashed && named.pending() > 0 ? fromHeaders(named) : named;
+    return hashed && named.pending() > 0 ? fromHeaders(named, readsAll) : List.of(named);
   }
 
   private Source source(String topic, String group, Partition letters) {
     return new Source(topic, group, letters, registry.deadLetters().count(letters));
   }
 
-  private Source fromHeaders(Source hashed) {
+  private List<Source> fromHeaders(Source hashed, boolean readsAll) {
     Partition letters = hashed.letters();
-    Source[] found = {hashed};
+    Set<Source> found = new LinkedHashSet<>();
     try {
       var ignored =
           MessageScan.run(
@@ -156,17 +175,17 @@ public final class DeadLetterTopics {
               letters.visible(),
               (offset, letter) -> {
                 Headers headers = letter.headers();
-                found[0] =
+                found.add(
                     new Source(
                         headers.get(DeadLetters.TOPIC).orElse(hashed.topic()),
                         headers.get(DeadLetters.SUBSCRIPTION).orElse(hashed.group()),
                         letters,
-                        hashed.pending());
-                return false;
+                        hashed.pending()));
+                return readsAll;
               });
     } catch (BlipException e) {
       // The journal cannot be read now, so these dead letters appear under their hashes.
     }
-    return found[0];
+    return found.isEmpty() ? List.of(hashed) : List.copyOf(found);
   }
 }

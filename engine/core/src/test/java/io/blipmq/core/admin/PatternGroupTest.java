@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.entry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.Headers;
 import io.blipmq.api.JobStatus;
+import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
@@ -242,6 +244,33 @@ class PatternGroupTest {
     assertThat(engine.reader(ORDERS, GROUP).poll()).hasSize(1);
     assertThat(waiting(() -> admin().discardDeadLetters(own, "g", ALL))).isZero();
     assertThat(admin().countDeadLetters(other, "g", ALL)).isEqualTo(2);
+  }
+
+  @Test
+  void aPatternCoversEveryTopicThatSharesADeadLetterTopic() {
+    String one = "orders/" + "x".repeat(1_014) + "Aa";
+    String other = one.replace("Aa", "BB");
+    reject(ORDERS, GROUP, one, other, other);
+
+    assertThat(admin().countDeadLetters(ORDERS, "g", ALL)).isEqualTo(3);
+    assertThat(waiting(() -> admin().resendDeadLetters(ORDERS, "g", ALL))).isEqualTo(3);
+    assertThat(admin().describe(one).subscriptions().getFirst().lag()).isOne();
+    assertThat(admin().groupStats(ORDERS, "g").lag()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Headers.MAX_COUNT - 2, Headers.MAX_COUNT})
+  void aDeadLetterWithoutRoomForItsOriginCanBeResentAndDiscarded(int count) {
+    String topic = "orders/" + "x".repeat(1_016);
+    Message.Builder full = Message.of("full").toBuilder();
+    IntStream.range(0, count).forEach(i -> full.header("h" + i, ""));
+    engine.reader(topic, GROUP).close();
+    engine.publish(topic, full.build(), full.build());
+    reject(topic, GROUP);
+
+    var first = DeadLetterSelection.of(List.of(0L));
+    assertThat(waiting(() -> admin().resendDeadLetters(topic, "g", first))).isOne();
+    assertThat(waiting(() -> admin().discardDeadLetters(topic, "g", ALL))).isOne();
   }
 
   @Test
