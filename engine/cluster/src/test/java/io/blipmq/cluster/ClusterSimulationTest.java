@@ -2,9 +2,11 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.core.registry.RestingTopics;
 import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.journal.SimulationThread;
 import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.workload.OrderWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.Queue;
@@ -63,6 +65,9 @@ final class ClusterSimulationTest {
           .as("histories with two repaired nodes")
           .hasValueGreaterThan(10);
       assertThat(reached).contains(HistoryRing.Path.values()).contains(RingWorkload.Path.values());
+      assertThat(reached)
+          .contains(RestingTopics.Path.values())
+          .contains(OrderWorkload.Path.values());
     }
   }
 

@@ -57,6 +57,7 @@ import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Reclaimer;
 import io.blipmq.core.topic.SizeLimit;
+import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicObservers;
 import io.blipmq.core.topic.TrafficCounters;
 import io.blipmq.core.topic.UnwrittenResults;
@@ -68,12 +69,14 @@ import io.blipmq.core.topic.table.Tables;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 // style: the protocols' single entry point to the engine; other classes do the work
 /**
@@ -590,12 +593,27 @@ public final class Broker implements AutoCloseable {
     return new TopicSummaries(registry);
   }
 
-  /**
-   * Returns the topics that are not dormant. Dormant topics have no subscriptions, and there may be
-   * very many of them.
-   */
+  /** Returns the topics that do not rest as rows, of which there may be very many. */
   public List<TopicStats> awakeTopics() {
     return new TopicListing(registry).awake();
+  }
+
+  /** Returns the names of all topics but the system topics, in order. */
+  public Stream<String> topicNames() {
+    return topics
+        .entries("", "")
+        .map(TopicEntry::name)
+        .filter(name -> !name.startsWith(TopicRegistry.SYSTEM));
+  }
+
+  /**
+   * Returns the names of the groups and persistent sessions whose lag exceeds a number, by pattern.
+   */
+  public List<Map.Entry<String, String>> laggingBeyond(long messages) {
+    return subscriptions.all().stream()
+        .filter(one -> one.named() && one.lag() > messages)
+        .map(one -> Map.entry(one.pattern(), one.name()))
+        .toList();
   }
 
   /** Returns who holds the memory. Visits every topic and subscription. */

@@ -29,7 +29,7 @@ public record SegmentHolder(long segment, String topic, Optional<String> group) 
         continue;
       }
       needs
-          .awake(pin.topic())
+          .topic(pin.topic())
           .ifPresent(topic -> {
             List<SegmentHolder> groups =
                 needs.subscriptions().reading(topic.name()).stream()

@@ -64,6 +64,11 @@ final class LogReader {
     var page = new PageBuilder(request.maxBytes());
     long next = request.from();
     long known = request.place() == 0 ? hints.segment(request) : request.place();
+    LogSegments.View guess = known == 0 ? segments.view(hints.guess(request)) : null;
+    IndexEntries guessed = guess == null ? null : entries(guess, request, next);
+    if (guess != null && guessed != null && !guessed.isEmpty() && guessed.offsets()[0] <= next) {
+      known = guess.firstId();
+    }
     long id = segments.view(known) == null ? segments.after(0) : known;
     long firstFound = 0;
     long place = id;
@@ -73,7 +78,11 @@ final class LogReader {
       LogSegments.View segment = segments.view(id);
       if (segment != null) {
         place = id;
-        next = readSegment(segment, new Read(request, page, losses), next);
+        IndexEntries entries =
+            guessed != null && next == request.from() && segment.equals(guess)
+                ? guessed
+                : entries(segment, request, next);
+        next = readSegment(segment, entries, new Read(request, page, losses), next);
         firstFound = firstFound == 0 && next > request.from() ? id : firstFound;
       }
       id = segments.after(id);
@@ -87,11 +96,17 @@ final class LogReader {
     return read;
   }
 
+  private IndexEntries entries(LogSegments.View segment, ReadRequest request, long from)
+      throws IOException {
+    return indexes.entries(segment, request.topic(), request.partition(), from);
+  }
+
   /** Adds a segment's messages to the page; returns the next offset to read. */
-  private long readSegment(LogSegments.View segment, Read read, long from) throws IOException {
+  private long readSegment(LogSegments.View segment, IndexEntries first, Read read, long from)
+      throws IOException {
     ReadRequest request = read.request();
     long next = from;
-    IndexEntries entries = indexes.entries(segment, request.topic(), request.partition(), next);
+    IndexEntries entries = first;
     long last = entries.last();
     read.losses().enter(segment.firstId(), indexes.unexplained(segment), entries);
     if (!entries.isEmpty()) {
@@ -112,7 +127,7 @@ final class LogReader {
             break;
           }
           long behind = Math.max(next, offsets[offsets.length - 1] + 1);
-          entries = indexes.entries(segment, request.topic(), request.partition(), behind);
+          entries = entries(segment, request, behind);
         }
       }
     }

@@ -13,6 +13,8 @@ import java.util.function.LongPredicate;
 final class ReadHints {
   private static final int MAX_HINTS = 4_096;
   private static final int FIRST_SWEEP = 16;
+  private static final int NEIGHBORHOODS = 64;
+  private static final int TOPICS_PER_NEIGHBORHOOD = 1_024;
 
   /** No earlier segment has a message of the partition at or after the offset. */
   private record Hint(long partition, long offset, long segment) {}
@@ -21,6 +23,11 @@ final class ReadHints {
       new TreeSet<>(Comparator.comparingLong(Hint::partition).thenComparingLong(Hint::offset));
 
   private final LongPredicate segmentExists;
+
+  /**
+   * For each of the last ranges of topic numbers that were read, the segment of a first message.
+   */
+  private final long[] neighbors = new long[NEIGHBORHOODS];
 
   /** The number of hints at which those of deleted segments are next removed. */
   private int sweepAt = FIRST_SWEEP;
@@ -36,8 +43,22 @@ final class ReadHints {
     return known != null && known.partition() == wanted.partition() ? known.segment() : 0;
   }
 
+  /**
+   * Returns a segment that may have a read's first message; 0 for none. When each entity has a
+   * topic, those with close numbers were written at about the same time, and are read one after
+   * another.
+   */
+  long guess(ReadRequest request) {
+    return request.topic() < TOPICS_PER_NEIGHBORHOOD ? 0 : neighbors[neighborhood(request)];
+  }
+
+  private static int neighborhood(ReadRequest request) {
+    return Math.floorMod(request.topic() / TOPICS_PER_NEIGHBORHOOD, NEIGHBORHOODS);
+  }
+
   /** Notes the segment of a read's first message. Keeps the lowest offset for each segment. */
   void found(ReadRequest request, long segment) {
+    neighbors[neighborhood(request)] = segment;
     if (segment(request) == segment) {
       return;
     }

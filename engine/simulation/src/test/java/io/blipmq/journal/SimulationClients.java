@@ -8,6 +8,7 @@ import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
 import io.blipmq.journal.workload.OneTimeTopicWorkload;
+import io.blipmq.journal.workload.OrderWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
@@ -102,6 +103,9 @@ public final class SimulationClients {
     }
     if (extra >= 4 && RingWorkload.reachesRing(world)) {
       add(new RingWorkload(world, random));
+    }
+    if (extra % 2 == 1 && OrderWorkload.reachesRows(world)) {
+      add(new OrderWorkload(world, random));
     }
   }
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.TailPath;
 import io.blipmq.core.registry.MemoryReclaimer.Stage;
+import io.blipmq.core.registry.RestingTopics;
 import io.blipmq.core.topic.HistoryBudget;
 import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.core.topic.SharedPages;
+import io.blipmq.journal.workload.OrderWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.List;
@@ -67,7 +69,9 @@ final class SimulationTest {
                 SharedPages.Path.values(),
                 HistoryBudget.Path.values(),
                 HistoryRing.Path.values(),
-                RingWorkload.Path.values())
+                RingWorkload.Path.values(),
+                RestingTopics.Path.values(),
+                OrderWorkload.Path.values())
             .flatMap(Stream::of)
             .filter(path -> !UNREACHABLE.contains(path))
             .toList();

@@ -1,8 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.SubscriptionStats;
-import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackgroundWork;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
@@ -10,8 +8,6 @@ import io.blipmq.core.runtime.Timeout;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
  * Limits the backlog of each session, and of each group created over MQTT, by dropping its oldest
@@ -59,17 +55,7 @@ final class QueueLimit extends Timeout {
   }
 
   private void check() {
-    Map<Queue, Long> waiting = new HashMap<>();
-    for (TopicStats topic : broker.awakeTopics()) {
-      for (SubscriptionStats each : topic.subscriptions()) {
-        waiting.merge(new Queue(each.pattern(), each.name()), each.lag(), Long::sum);
-      }
-    }
-    waiting.forEach((queue, messages) -> {
-      if (messages > most) {
-        drop(queue);
-      }
-    });
+    broker.laggingBeyond(most).forEach(one -> drop(new Queue(one.getKey(), one.getValue())));
   }
 
   private void drop(Queue queue) {

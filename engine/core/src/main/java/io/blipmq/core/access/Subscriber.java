@@ -202,14 +202,12 @@ public final class Subscriber {
       state.doubtGaps();
     }
     ArrivalMark place = given.place();
-    var passed = new ArrivalMark(given.passed().number(), given.passed().offset(), place.since());
-    Epochs.Resumption worst =
-        request.patterns.stream()
-            .map(
-                pattern -> registry.topics().epochs().resume(given.epoch(), place, passed, pattern))
-            .max(Comparator.comparing(Epochs.Resumption::missed))
-            .orElseThrow();
-    Bookmark usable = given.limitedTo(worst.mark(), registry.services().arrivals().last());
+    long last = registry.services().arrivals().last();
+    Bookmark from = given.limitedTo(check(given).mark(), last);
+    registry.wake(request.patterns, from.replay() == null ? from.finished().number() : 0);
+    // Making room for the topics that woke may have removed others.
+    Epochs.Resumption worst = check(given);
+    Bookmark usable = given.limitedTo(worst.mark(), last);
     boolean cleared =
         removals != null
             || !epoch.equals(OptionalLong.of(given.epoch()))
@@ -218,6 +216,15 @@ public final class Subscriber {
         (worst.missed() == Missed.NONE && !usable.equals(given))
             ? state.resume(usable, Missed.POSSIBLE, "the bookmark is not from this broker", cleared)
             : state.resume(usable, worst.missed(), worst.reason(), cleared);
+  }
+
+  private Epochs.Resumption check(Bookmark given) {
+    ArrivalMark place = given.place();
+    var passed = new ArrivalMark(given.passed().number(), given.passed().offset(), place.since());
+    return request.patterns.stream()
+        .map(pattern -> registry.topics().epochs().resume(given.epoch(), place, passed, pattern))
+        .max(Comparator.comparing(Epochs.Resumption::missed))
+        .orElseThrow();
   }
 
   /** Returns the consumer, for everything but polling. */

@@ -38,6 +38,11 @@ record JobChange(
   private record Place(Partition partition, long offset) {}
 
   Cancellation cancel(LongPredicate cancelDelayed) {
+    caller.checkSubscribe(topic);
+    return registry.topics().resting().holding(topic, () -> cancelAwake(cancelDelayed));
+  }
+
+  private Cancellation cancelAwake(LongPredicate cancelDelayed) {
     Cancellation found =
         change(
             "job.canceled",
@@ -67,7 +72,15 @@ record JobChange(
   }
 
   boolean retry(LongPredicate deliverDelayed) {
-    return change("job.retried", deliverDelayed, true, (job, message) -> job.retryNow(), false);
+    caller.checkSubscribe(topic);
+    return registry
+        .topics()
+        .resting()
+        .holding(
+            topic,
+            () ->
+                change(
+                    "job.retried", deliverDelayed, true, (job, message) -> job.retryNow(), false));
   }
 
   /** Returns the greatest result of any group, once the log has stored the changes. */
@@ -77,7 +90,6 @@ record JobChange(
       T ifDelayed,
       BiFunction<JobControl, @Nullable Message, T> change,
       T unchanged) {
-    caller.checkSubscribe(topic);
     if (!group.isEmpty()) {
       caller.checkGroup(group);
     }

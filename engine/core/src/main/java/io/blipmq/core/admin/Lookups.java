@@ -100,8 +100,9 @@ public final class Lookups {
   }
 
   private JobStatus status(Lookup.OfJob job, ObjLongConsumer<Partition> located) {
-    return new JobLookup(registry, finder, caller, job.topic(), JobId.parse(job.id()), located)
-        .status(job.group());
+    var lookup =
+        new JobLookup(registry, finder, caller, job.topic(), JobId.parse(job.id()), located);
+    return registry.topics().resting().holding(job.topic(), () -> lookup.status(job.group()));
   }
 
   /** Blocks until a job has ended or the timeout has passed. */

@@ -19,7 +19,7 @@ record RetainedBacklog(Registry registry, Positions group) {
   Message valueBefore(String name) {
     // Read first: a confirmed value is in its topic already, so the search cannot miss it.
     Message value = registry.tables().retained().value(name).confirmed();
-    BrokerTopic topic = registry.topics().awake(name).orElse(null);
+    BrokerTopic topic = registry.topics().find(name);
     boolean waits = topic != null && topic.partitions().stream().anyMatch(this::holdsRetained);
     return value == null || waits ? NONE : value;
   }

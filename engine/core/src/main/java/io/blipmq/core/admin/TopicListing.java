@@ -7,8 +7,8 @@ import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 /** Lists topics with their statistics and subscriptions. Any thread. */
 public record TopicListing(Registry registry) {
   /**
-   * Returns all topics but the dormant ones, sorted by name, and without the subscribers that read
-   * them through a tail. A topic's figures are read whenever the list is asked for them, because
-   * those of all topics may not fit in the heap.
+   * Returns the topics that are awake, sorted by name, and without the subscribers that read them
+   * through a tail. A topic's figures are read whenever the list is asked for them, because those
+   * of all topics may not fit in the heap.
    */
   public List<TopicStats> awake() {
-    List<TopicEntry> topics = entries("", "").filter(BrokerTopic.class::isInstance).toList();
+    List<BrokerTopic> topics = awake("").toList();
     return new AbstractList<>() {
       @Override
       public TopicStats get(int index) {
-        var topic = (BrokerTopic) topics.get(index);
+        BrokerTopic topic = topics.get(index);
         return stats(topic, registry.subscriptions().readingWithCursors(topic.name()));
       }
 
@@ -52,7 +52,12 @@ public record TopicListing(Registry registry) {
         Comparator.comparingDouble(Busy::rate)
             .reversed()
             .thenComparing(busy -> busy.topic().name());
-    return first(entries(prefix, "").map(topic -> new Busy(topic, rate(topic))), order, most)
+    // A resting topic has no rate, so only the first of them can be among the result.
+    Stream<TopicEntry> resting = entries(prefix, "").limit(most).filter(TopicRow.class::isInstance);
+    return first(
+            Stream.concat(resting, awake(prefix)).map(topic -> new Busy(topic, rate(topic))),
+            order,
+            most)
         .map(Busy::topic);
   }
 
@@ -75,10 +80,15 @@ public record TopicListing(Registry registry) {
   }
 
   Stream<TopicEntry> entries(String prefix, String after) {
-    return registry
-        .topics()
-        .entries(prefix, after)
-        .filter(topic -> prefix.startsWith("$") || !topic.name().startsWith(TopicRegistry.SYSTEM));
+    return registry.topics().entries(prefix, after).filter(topic -> isListed(topic, prefix));
+  }
+
+  Stream<BrokerTopic> awake(String prefix) {
+    return registry.topics().awakeWithPrefix(prefix).filter(topic -> isListed(topic, prefix));
+  }
+
+  private static boolean isListed(TopicEntry topic, String prefix) {
+    return prefix.startsWith("$") || !topic.name().startsWith(TopicRegistry.SYSTEM);
   }
 
   TopicStats describe(String name) {
@@ -89,7 +99,14 @@ public record TopicListing(Registry registry) {
   TopicStats stats(TopicEntry entry) {
     return switch (entry) {
       case BrokerTopic topic -> stats(topic, registry.subscriptions().reading(topic.name()));
-      case DormantTopic dormant -> dormant.stats();
+      case TopicRow row ->
+          row.stats(
+              row.positions().stream()
+                  .flatMap(
+                      position -> registry.subscriptions().byId(position.subscription()).stream())
+                  .flatMap(reader -> new SubscriptionReport(reader).stats(row).stream())
+                  .sorted(Comparator.comparing(SubscriptionStats::name))
+                  .toList());
     };
   }
 

@@ -7,9 +7,9 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -67,7 +67,7 @@ public final class TopicSummaries {
   }
 
   /**
-   * Lazily returns all topics but the dormant ones, sorted by name. The first topics have all their
+   * Lazily returns the topics that are awake, sorted by name. The first topics have all their
    * subscriptions, until they have {@code minRows} together. The others leave out the members of
    * tails that are not among the {@code minRows} highest by lag, pinned bytes or losses.
    */
@@ -76,8 +76,7 @@ public final class TopicSummaries {
     return () -> {
       long[] rows = {0};
       return listing
-          .entries("", "")
-          .filter(BrokerTopic.class::isInstance)
+          .awake("")
           .map(topic -> {
             TopicSummary summary =
                 rows[0] < minRows ? new TopicSummary(listing.stats(topic), 0) : of(topic, members);
@@ -130,7 +129,7 @@ public final class TopicSummaries {
   public long storedBytes(String name) {
     return switch (registry.topics().entry(name)) {
       case null -> 0;
-      case DormantTopic dormant -> dormant.bytes();
+      case TopicRow row -> row.bytes();
       case BrokerTopic topic ->
           topic.partitions().stream().mapToLong(one -> one.bytes(one.first(), one.visible())).sum();
     };

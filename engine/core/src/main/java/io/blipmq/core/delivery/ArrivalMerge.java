@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
+// style: the kinds of heads belong to the one loop that orders them
 /**
  * Delivers the messages of several cursors in the order in which the broker stored them, so that a
  * publisher's order holds across topics. Guarded by the subscription's lock, except for {@link
@@ -46,6 +47,7 @@ final class ArrivalMerge {
   /** Null unless messages may overtake. */
   private final @Nullable NavigableSet<Head> unconfirmed;
 
+  private final Head resting = new RestingHead();
   private int lastTailId;
   private long deliveries;
   private boolean overtaking;
@@ -174,6 +176,47 @@ final class ArrivalMerge {
     boolean hidesMemoryOnly() {
       return member.tail.lastAnswered() >= arrival;
     }
+  }
+
+  /** The place of the first unread message of the resting topics, which cannot be read yet. */
+  private static final class RestingHead extends Head {
+    @Override
+    long source() {
+      return Long.MAX_VALUE;
+    }
+
+    @Override
+    int id() {
+      return 0;
+    }
+
+    @Override
+    void place() {}
+
+    @Override
+    int deliver(ConsumerState consumer, DeliverySink sink, int max) {
+      return 0;
+    }
+
+    @Override
+    boolean wasRefused() {
+      return false;
+    }
+
+    @Override
+    boolean isConfirmed() {
+      return true;
+    }
+
+    @Override
+    boolean hidesMemoryOnly() {
+      return false;
+    }
+  }
+
+  /** Holds up the messages after an arrival number until its topic has woken. */
+  void placeResting(long arrival) {
+    move(resting, arrival, false);
   }
 
   /** A cursor's place in the merge. */
@@ -450,7 +493,10 @@ final class ArrivalMerge {
       }
       if (next == BacklogPosition.UNREADABLE) {
         head.readable = false;
-        move(head, bound, bound != 0);
+        move(
+            head,
+            bound == 0 && cursor.subscription.named() ? backlog.notedArrival() : bound,
+            bound != 0);
         if (bound == ArrivalClock.NONE) {
           cursor.mayBeIdle();
         }

@@ -7,6 +7,7 @@ import io.blipmq.core.topic.PacedReads;
 import io.blipmq.core.topic.PacedReads.Kind;
 import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.RowPosition;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ final class BacklogHead implements PacedReads.Task {
   private long offset = UNKNOWN;
 
   private long visibleMillis;
+  private long arrival;
 
   /** When to read the message again; 0 for never. */
   private long dueNanos;
@@ -69,8 +71,34 @@ final class BacklogHead implements PacedReads.Task {
     return visibleMillis;
   }
 
+  /** Returns the message's arrival number, or that of an earlier message; 0 if unknown. */
+  long arrival() {
+    return arrival;
+  }
+
+  boolean isQueued() {
+    return queued;
+  }
+
+  /** Returns the notes for a row, completed by what the row itself knows. */
+  RowPosition.Head atRest(RowPosition.Head bound) {
+    return new RowPosition.Head(
+        offset == cursor.position,
+        Math.max(arrival, bound.arrival()),
+        visibleMillis == 0 ? bound.visibleMillis() : visibleMillis,
+        dueNanos);
+  }
+
+  /** Takes the notes of a row. */
+  void wake(RowPosition.Head notes) {
+    visibleMillis = notes.visibleMillis();
+    arrival = notes.arrival();
+    readAgain(notes.seen() ? cursor.position : UNKNOWN, notes.dueNanos());
+  }
+
   /** Notes the first unread message, which is in this chunk. */
   void note(Chunk chunk, long at) {
+    arrival = chunk.arrival(at);
     visibleMillis = chunk.visibleMillis(at);
     long deadline = chunk.deadline(at);
     // In the log, a message that was stored before the clock was set back does not age yet.

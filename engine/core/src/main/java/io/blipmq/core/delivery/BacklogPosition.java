@@ -216,6 +216,11 @@ public abstract class BacklogPosition {
     return backlog == null ? partition.awaitArrival(cursor, cursor.position) : 0;
   }
 
+  /** Returns a lower bound for the arrival number of the next message in the log. */
+  long notedArrival() {
+    return backlog == null ? 0 : backlog.head.arrival();
+  }
+
   /** Releases the current page if pages use too much memory; other cursors deliver first anyway. */
   void shelveIfCrowded() {
     BacklogReader reader = backlog;

@@ -355,7 +355,7 @@ final class BacklogReader extends Timeout implements PageBudget.Waiter {
     charge(taken);
     watch();
     ahead = new Page(partition.chunks(page), page.nextOffset(), taken);
-    if (cursor.head != null) {
+    if (cursor.head != null || (next >= partition.visible() && scheduler.mayHoldMore())) {
       scheduler.hold(this);
     }
   }

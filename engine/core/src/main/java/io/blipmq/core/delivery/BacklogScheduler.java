@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BacklogScheduler extends Timeout {
   private static final int MAX_READERS = 4;
+  private static final int MAX_LAST_PAGES = 256;
   private static final long LINGER_NANOS = Duration.ofSeconds(30).toNanos();
 
   final EngineServices services;
@@ -111,6 +112,11 @@ final class BacklogScheduler extends Timeout {
     holding = new LinkedHashSet<>(holding);
   }
 
+  /** Whether a consumer is attached, or likely to return. */
+  boolean hasConsumers() {
+    return consumers;
+  }
+
   /** Whether other readers are queued. */
   boolean isWanted() {
     return !waiting.isEmpty();
@@ -128,6 +134,12 @@ final class BacklogScheduler extends Timeout {
   /** Returns how many readers are reading, queued, or holding a page. */
   int readers() {
     return waiting.size() + reading.size() + holding.size();
+  }
+
+  /** Whether a reader that has its last page may pass its turn on before that is delivered. */
+  boolean mayHoldMore() {
+    return holding.size() < MAX_LAST_PAGES
+        && services.pages().freeBytes() > services.pages().limitBytes() / 2;
   }
 
   /** Whether more readers hold a page than may read at once. */
@@ -175,8 +187,8 @@ final class BacklogScheduler extends Timeout {
   /**
    * Releases the pages after the last consumer has left: now, or later if it is likely to return.
    */
-  void abandoned(boolean comesBack) {
-    lingering = comesBack && readers() > 0;
+  void abandoned(boolean comesBack, boolean hasRestingBacklog) {
+    lingering = comesBack && (readers() > 0 || hasRestingBacklog);
     if (lingering) {
       services.timers().schedule(this, services.nanos() + LINGER_NANOS);
     } else {
@@ -190,7 +202,7 @@ final class BacklogScheduler extends Timeout {
   protected void fire() {
     lock.run(() -> {
       if (lingering) {
-        abandoned(false);
+        abandoned(false, false);
       }
     });
   }

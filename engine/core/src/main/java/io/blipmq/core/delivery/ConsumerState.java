@@ -435,12 +435,16 @@ public final class ConsumerState implements AutoCloseable {
             return 0;
           });
       case Settlement.Commit commit ->
-          subscription.lock.call(() -> {
-            throwIfEnded();
-            new RangeSettlement(subscription.cursors.of(commit)).commit(commit.offset());
-            return 0;
-          });
+          subscription.resting.rows.holding(commit.topic(), () -> commit(commit));
     };
+  }
+
+  private int commit(Settlement.Commit commit) {
+    subscription.lock.run(() -> {
+      throwIfEnded();
+      new RangeSettlement(subscription.cursors.of(commit)).commit(commit.offset());
+    });
+    return 0;
   }
 
   private int dispose(int cursorId, long from, long to, Disposition how) {
@@ -477,7 +481,7 @@ public final class ConsumerState implements AutoCloseable {
       subscription.afterRecorded(listener);
       return;
     }
-    var unused =
+    var _ =
         letters.whenComplete((ignored, failure) -> {
           deadLetters.compareAndSet(letters, null);
           if (failure == null) {

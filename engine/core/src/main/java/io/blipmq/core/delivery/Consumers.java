@@ -133,9 +133,8 @@ final class Consumers {
         subscription
             .backlogs()
             .abandoned(
-                consumer.role.owner() != null
-                    && subscription.named()
-                    && subscription.ended == null);
+                consumer.role.owner() != null && subscription.named() && subscription.ended == null,
+                subscription.resting.lag() > 0);
       }
       consumer.poller.signal();
     });
@@ -169,6 +168,7 @@ final class Consumers {
       subscription.stalls.asked();
     }
     int taken = subscription.dispatcher.poll(poller, sink, max);
+    subscription.resting.asked();
     if (taken > 0) {
       subscription.services().tally().delivered(taken - deliveredAgain);
       deliveredAgain = 0;
@@ -208,7 +208,7 @@ final class Consumers {
   List<Position> positions(ConsumerState consumer) {
     return lock.call(() -> {
       consumer.throwIfEnded();
-      return cursors.positions(consumer.poller::reads);
+      return cursors.positions(consumer.poller);
     });
   }
 }

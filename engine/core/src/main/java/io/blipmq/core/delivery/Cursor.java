@@ -114,7 +114,7 @@ public final class Cursor extends PartitionReader
   /** Whether the cursor stands in for a tail, and ends once it has caught up. */
   boolean temporary;
 
-  /** Whether a tail has taken over. */
+  /** Whether a tail or a row has taken over. */
   boolean returned;
 
   Cursor(Subscription subscription, Partition partition, int id, ReadPosition readPosition) {

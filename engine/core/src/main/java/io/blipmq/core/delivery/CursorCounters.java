@@ -7,6 +7,7 @@ import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.RowPosition;
 
 /** Counts a cursor's deliveries and losses since the start. Guarded by the subscription's lock. */
 final class CursorCounters {
@@ -49,6 +50,21 @@ final class CursorCounters {
     dropped = packed.next();
     lost = packed.next();
     deadLettered = packed.next();
+  }
+
+  RowPosition.Counters snapshot() {
+    return new RowPosition.Counters(
+        delivered, acknowledged, redelivered, expired, dropped, lost, deadLettered);
+  }
+
+  void restore(RowPosition.Counters from) {
+    delivered = from.delivered();
+    acknowledged = from.acknowledged();
+    redelivered = from.redelivered();
+    expired = from.expired();
+    dropped = from.dropped();
+    lost = from.lost();
+    deadLettered = from.deadLettered();
   }
 
   void countDelivered(int messages) {

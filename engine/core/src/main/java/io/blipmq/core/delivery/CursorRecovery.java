@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.core.delivery.attempt.Holder;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.SparseNumbers;
+import io.blipmq.core.topic.RowPosition;
 
 /**
  * Places a cursor while the journal is replayed, and knows what predates the broker's start:
@@ -36,6 +37,23 @@ final class CursorRecovery {
     placed = packed.next() == 0;
   }
 
+  RowPosition.Restart atRest() {
+    if (cursor.subscription.journal().isRecovering()) {
+      return placed ? RowPosition.Restart.UNRECORDED : RowPosition.Restart.RECORDED;
+    }
+    return new RowPosition.Restart(endAtStart, recordedFrom);
+  }
+
+  /** Continues after a rest, during which the replay may have ended. */
+  void wake(RowPosition.Restart restart) {
+    if (cursor.subscription.journal().isRecovering()) {
+      placed = !restart.equals(RowPosition.Restart.RECORDED);
+    } else {
+      endAtStart = restart.end() < 0 ? cursor.partition().visible() : restart.end();
+      recordedFrom = restart.end() < 0 ? endAtStart : restart.deliveredBelow();
+    }
+  }
+
   /** Whether an offset had its message when the broker started, rather than one that was lost. */
   boolean predatesStart(long offset) {
     return offset < endAtStart;
@@ -53,6 +71,11 @@ final class CursorRecovery {
 
     cursor.settledTo = cursor.settled().floor();
     cursor.partition().skipTo(end);
+    placed = false;
+  }
+
+  /** Notes that the cursor has begun with its topic, as a first record would. */
+  void begunWithTopic() {
     placed = false;
   }
 

@@ -11,6 +11,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
+import io.blipmq.core.topic.TopicRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,8 +21,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A subscription's cursors, in the order of their numbers. Guarded by the subscription's lock. */
@@ -55,6 +56,10 @@ final class Cursors {
   }
 
   Cursor add(Partition partition, StartPosition start) {
+    return add(partition, place(partition, start));
+  }
+
+  Cursor add(Partition partition, ReadPosition place) {
     last = Serials.nextNumber(last, id -> indexOf(id) >= 0);
     // A tail keeps the ids of the cursors that it has taken over, so those must not come again.
     while (subscription.sharesTails()
@@ -63,7 +68,7 @@ final class Cursors {
           Serials.nextNumber(
               last >= DeliverySource.FIRST_SHARED_ID ? 0 : last, id -> indexOf(id) >= 0);
     }
-    return add(partition, last, place(partition, start));
+    return add(partition, last, place);
   }
 
   Cursor add(Partition partition, int id, ReadPosition place) {
@@ -81,7 +86,9 @@ final class Cursors {
 
   long lag(ToLongFunction<TailPosition> unread) {
     TailMemberships tails = subscription.tails;
-    return cursors.stream().mapToLong(Cursor::lag).sum() + (tails == null ? 0 : tails.lag(unread));
+    return cursors.stream().mapToLong(Cursor::lag).sum()
+        + subscription.resting.lag()
+        + (tails == null ? 0 : tails.lag(unread));
   }
 
   /** Returns the cursor that a commit refers to. */
@@ -245,14 +252,18 @@ final class Cursors {
     };
   }
 
-  /** Returns its positions in some partitions, ordered by topic and partition. */
-  List<Position> positions(Predicate<Partition> which) {
+  /** Returns the positions that a consumer reads, ordered by topic and partition. */
+  List<Position> positions(Poller poller) {
     long now = subscription.services().millis();
-    return subscription
-        .partitions()
-        .filter(which)
-        .map(partition ->
-            Objects.requireNonNull(PairFigures.of(subscription, partition, now)).position())
+    Stream<Position> awake =
+        subscription
+            .partitions()
+            .filter(one -> poller.reads(one))
+            .map(partition ->
+                Objects.requireNonNull(PairFigures.of(subscription, partition, now)).position());
+    Stream<TopicRow> resting = poller.reads(0) ? subscription.resting.rows(false) : Stream.empty();
+    return Stream.concat(
+            awake, resting.map(row -> Objects.requireNonNull(subscription.resting.standing(row))))
         .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
         .toList();
   }

@@ -118,7 +118,7 @@ final class DeliveryAdmission {
 
   /** Returns whether the whole lag is ended messages that a limit keeps from being dropped. */
   boolean holdsBackOnlyEnded() {
-    if (limits == null || limits.refusal() == null) {
+    if (limits == null || limits.refusal() == null || subscription.resting.lag() > 0) {
       return false;
     }
     int left = MAX_INSPECTED;
@@ -208,6 +208,9 @@ final class DeliveryAdmission {
     if (ofGroup() != null) {
       return ofGroup();
     }
+    if (subscription.resting.lag() > 0) {
+      return subscription.services().budget().state().hasRoomToWake() ? null : Refusal.MEMORY;
+    }
     Refusal found = subscription.suspects.isEmpty() ? Refusal.EMPTY : Refusal.SUSPECT;
     for (TailMember member : subscription.members()) {
       if (member.memberships.turn.isWaiting()) {
@@ -288,7 +291,7 @@ final class DeliveryAdmission {
       found = weightier(found, own);
       left -= (int) Math.min(left, cursor.unread());
     }
-    return subscription.suspects.isEmpty() ? found : null;
+    return subscription.suspects.isEmpty() && subscription.resting.lag() == 0 ? found : null;
   }
 
   private static @Nullable Refusal ofCursorBehindLimit(Cursor cursor, int max) {

@@ -123,12 +123,24 @@ final class Dispatcher extends Timeout {
     }
   }
 
+  /** Like {@link #checkReady}, for the unread messages of resting topics. */
+  void checkResting() {
+    if (merge != null) {
+      merge.placeResting(subscription.resting.firstArrival());
+      tellNext();
+    } else {
+      beginMerge();
+    }
+  }
+
   /** A single cursor needs no merge, and its messages precede those of a later one. */
   private void beginMerge() {
     List<Cursor> cursors = subscription.cursors();
-    if (subscription.tails != null || (order != Order.TURNS && cursors.size() > 1)) {
+    if (subscription.tails != null
+        || (order != Order.TURNS && (cursors.size() > 1 || subscription.resting.lag() > 0))) {
       boolean overtakes = order == Order.OVERTAKING && subscription.services().journaled();
       merge = new ArrivalMerge(subscription.services().arrivals(), overtakes);
+      merge.placeResting(subscription.resting.firstArrival());
       ready.clear();
       cursors.forEach(merge::add);
       subscription.members().forEach(merge::add);
@@ -186,7 +198,10 @@ final class Dispatcher extends Timeout {
       String topic = poller.priority.get(i);
       taken += subscription.suspects.deliver(poller, sink, max - taken, topic);
       taken += holder.refusedSuspect ? 0 : pollReady(poller, sink, max - taken, topic);
-      if (taken < max && (subscription.backlogs().expedite(topic) || isRereading(topic))) {
+      if (taken < max
+          && (subscription.backlogs().expedite(topic)
+              || isRereading(topic)
+              || subscription.resting.expedite(topic))) {
         awaitingPage.add(poller);
         tellNext();
         return taken;
@@ -355,6 +370,7 @@ final class Dispatcher extends Timeout {
 
   /** Signals a consumer with credit when there may be a message for it, which may be at once. */
   void await(Poller poller) {
+    subscription.resting.asked();
     if (isHalted()
         || subscription.admission.isAwaited()
         || (poller.consumer.owed.isEmpty()
@@ -395,7 +411,9 @@ final class Dispatcher extends Timeout {
 
   /** Forgets a cursor that is gone. */
   void forget(Cursor cursor) {
-    ready.remove(cursor);
+    if (cursor.ready) {
+      ready.remove(cursor);
+    }
     cursor.ready = true;
     if (merge != null) {
       merge.forget(cursor);

@@ -35,7 +35,11 @@ final class Poller {
   }
 
   boolean reads(Partition partition) {
-    return partitions == null || partitions.get(partition.index());
+    return reads(partition.index());
+  }
+
+  boolean reads(int partition) {
+    return partitions == null || partitions.get(partition);
   }
 
   /** Returns whether the client reads a cursor, and it belongs to the topic if one is given. */

@@ -2,12 +2,17 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.delivery.tail.TailPosition;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicRow;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Reads and moves a subscription's positions, and settles offsets without delivering them. Any
@@ -44,11 +49,26 @@ public final class Positions {
       ArrivalMerge merge = subscription.dispatcher.merge();
       return merge != null
           ? merge.isEmpty()
-          : cursors.all().stream().allMatch(one -> one.position() >= one.partition().visible());
+          : cursors.all().stream().allMatch(one -> one.position() >= one.partition().visible())
+              && subscription.resting.lag() == 0;
     });
   }
 
-  /** Returns the partitions that the subscription reads, ordered by topic and number. */
+  /** Returns the names of all topics that the subscription reads, in order. */
+  public List<String> topics() {
+    return lock
+        .call(() ->
+            Stream.concat(
+                    subscription.partitions().map(one -> one.topic().name()),
+                    subscription.resting.rows(false).map(TopicRow::name))
+                .toList())
+        .stream()
+        .sorted()
+        .distinct()
+        .toList();
+  }
+
+  /** Returns its partitions of the topics that are awake, ordered by topic and number. */
   public List<Partition> partitions() {
     return lock.call(() ->
         subscription
@@ -64,10 +84,24 @@ public final class Positions {
     return lock.call(() -> new CursorSeek(cursors.require(partition)).preview(offset));
   }
 
-  /** Moves each cursor to an offset, in the order of {@link #partitions}. */
+  /** Moves to an offset in each partition, in the order of the topics' names and the numbers. */
   public void seek(List<Long> offsets) {
-    lock.run(() -> {
-      List<Cursor> all = cursors.inOrder();
+    record Place(String topic, int partition, Consumer<StartPosition> seek) {}
+    RestingPositions.Rows rows = subscription.resting.rows;
+    whileNoneRests(() -> {
+      List<Place> all = new ArrayList<>();
+      lock.run(() -> {
+        for (Cursor cursor : cursors.inOrder()) {
+          all.add(new Place(cursor.topic(), cursor.partitionIndex(), to -> seek(cursor, to)));
+        }
+        subscription
+            .resting
+            .rows(false)
+            .forEach(row -> {
+              int id = row.id();
+              all.add(new Place(row.name(), 0, to -> rows.seek(id, subscription, to)));
+            });
+      });
       if (all.size() != offsets.size()) {
         throw new BlipException.Conflict(
             "there are "
@@ -76,25 +110,53 @@ public final class Positions {
                 + all.size()
                 + " partitions; repeat the dry run");
       }
-      for (int i = 0; i < all.size(); i++) {
-        var position = new StartPosition.Offset(offsets.get(i));
-        all.get(i).visit(cursor -> new CursorSeek(cursor).seek(position));
-      }
+      all.sort(Comparator.comparing(Place::topic).thenComparingInt(Place::partition));
+      lock.run(() -> {
+        for (int i = 0; i < all.size(); i++) {
+          all.get(i).seek().accept(new StartPosition.Offset(offsets.get(i)));
+        }
+      });
     });
   }
 
-  /** Moves every cursor, and forgets the messages in flight. */
+  private static void seek(Cursor cursor, StartPosition to) {
+    if (!cursor.hasEnded()) {
+      cursor.visit(awake -> new CursorSeek(awake).seek(to));
+    }
+  }
+
+  /** Moves in every topic, and forgets the messages in flight. */
   public void seek(StartPosition position) {
-    lock.run(() -> {
-      SubscriberState state = subscription.subscriber;
-      if (state == null || position instanceof StartPosition.LastCommitted) {
-        cursors.seek(position);
-      } else {
-        long since = subscription.services().arrivals().next();
-        cursors.seek(position);
-        state.begin(position, since);
+    if (position instanceof StartPosition.LastCommitted) {
+      lock.run(() -> cursors.seek(position));
+      return;
+    }
+    RestingPositions.Rows rows = subscription.resting.rows;
+    whileNoneRests(() -> {
+      if (!subscription.named() && !(position instanceof StartPosition.Latest)) {
+        rows.wakeAll(subscription);
       }
+      lock.run(() -> {
+        SubscriberState state = subscription.subscriber;
+        long since = state == null ? 0 : subscription.services().arrivals().next();
+        cursors.seek(position);
+        for (int topic : subscription.resting.topics()) {
+          rows.seek(topic, subscription, position);
+        }
+        if (state != null) {
+          state.begin(position, since);
+        }
+      });
     });
+  }
+
+  /** A topic never rests under a subscription of its name, which so needs no registry lock. */
+  private void whileNoneRests(Runnable action) {
+    if (subscription.pattern().isEmpty() || TopicName.isPattern(subscription.pattern())) {
+      subscription.resting.rows.locked(true, action);
+    } else {
+      action.run();
+    }
   }
 
   /** Moves the cursors of all partitions but the first to the latest message. */
@@ -153,7 +215,8 @@ public final class Positions {
   public long waitingBefore(long end) {
     return lock.call(() -> {
       TailMemberships tails = subscription.tails;
-      long waiting = tails == null ? 0 : tails.lag(TailPosition::unread);
+      long waiting =
+          subscription.resting.lag() + (tails == null ? 0 : tails.lag(TailPosition::unread));
       for (Cursor cursor : cursors.all()) {
         waiting += cursor.unsettledBefore(end);
       }

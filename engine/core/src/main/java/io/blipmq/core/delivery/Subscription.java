@@ -15,6 +15,7 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.TopicRow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +50,7 @@ public final class Subscription {
   final WaitingSuspects suspects = new WaitingSuspects(this);
   private final BacklogScheduler backlogs;
   final Cursors cursors = new Cursors(this);
+  public final RestingPositions resting;
   final Consumers consumers;
   private final Positions positions;
   private final SubscriptionJournal journal;
@@ -97,8 +99,10 @@ public final class Subscription {
       SubscriptionSettings settings,
       EngineServices services,
       DeadLetterPublisher deadLetters,
-      Function<String, List<Partition>> topics) {
+      Function<String, List<Partition>> topics,
+      RestingPositions.Rows rows) {
     this.topics = topics;
+    this.resting = new RestingPositions(this, rows);
     this.identity = identity;
     this.dispatcher = new Dispatcher(this);
     this.named = identity.group().isPresent();
@@ -156,11 +160,6 @@ public final class Subscription {
   /** Unlike {@link #named}, this is false for a persistent MQTT session. */
   private boolean isGroup() {
     return named && !identity.pattern().isEmpty();
-  }
-
-  /** Whether it can seek or resume; only MQTT's and Redis's sets of filters cannot. */
-  public boolean mayReadHistory() {
-    return named || !pattern().isEmpty() || subscriber != null;
   }
 
   /** Returns the key that orders a message; only groups order by key. */
@@ -325,14 +324,14 @@ public final class Subscription {
     return topics.apply(topic);
   }
 
-  /** Returns the partitions that it reads. Requires the lock. */
+  /** Returns the partitions of awake topics that it reads. Requires the lock. */
   public Stream<Partition> partitions() {
     return Stream.concat(
         cursors.all().stream().map(Cursor::partition),
         pairsWithoutCursors().map(pair -> pair.source().partition()));
   }
 
-  /** Returns how many partitions it reads. */
+  /** Returns how many partitions of awake topics it reads. */
   public int partitionCount() {
     return lock.call(
         () -> cursors.all().size() + members().stream().mapToInt(TailMember::withoutCursor).sum());
@@ -455,6 +454,15 @@ public final class Subscription {
    * Adds a cursor for each partition of a topic, at a start position unless it reads it already.
    */
   public void addTopic(BrokerTopic topic, StartPosition start) {
+    addTopic(topic, start, false);
+  }
+
+  /** Adds a topic that is being created. A replay does the same, so no record is needed. */
+  public void addNewTopic(BrokerTopic topic) {
+    addTopic(topic, new StartPosition.Earliest(), true);
+  }
+
+  private void addTopic(BrokerTopic topic, StartPosition start, boolean isNew) {
     lock.run(() -> {
       for (Partition partition : topic.partitions()) {
         Cursor known = cursor(partition);
@@ -463,7 +471,7 @@ public final class Subscription {
         } else if (ended == null
             && (partitions.isEmpty() || partitions.contains(partition.index()))) {
           Cursor cursor = cursors.add(partition, start);
-          journal.added(cursor);
+          journal.added(cursor, isNew);
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
           dispatcher.add(cursor);
@@ -497,6 +505,7 @@ public final class Subscription {
       dispatcher.forget(cursor);
       consumers.all().forEach(consumer -> consumer.cursorGone(cursor));
       journal.forget(cursor);
+      resting.forget(cursor);
     });
   }
 
@@ -591,8 +600,9 @@ public final class Subscription {
 
   /** Returns whether a group or a persistent session has unsettled messages in such a topic. */
   public boolean hasLagIn(Predicate<String> wanted) {
-    return lock.call(
-        () -> cursors().stream().anyMatch(one -> one.lag() > 0 && wanted.test(one.topic())));
+    return lock.call(() ->
+        cursors().stream().anyMatch(one -> one.lag() > 0 && wanted.test(one.topic()))
+            || resting.rows(true).map(TopicRow::name).anyMatch(wanted));
   }
 
   /**
@@ -602,6 +612,7 @@ public final class Subscription {
   public void checkInvariants() {
     new EntryInvariants().check(this);
     members().forEach(TailMember::checkInvariants);
+    resting.checkInvariants();
   }
 
   private void flush() {
@@ -611,6 +622,7 @@ public final class Subscription {
       tails.returnIdle();
     }
     cursors.awake.trim();
+    resting.check();
   }
 
   /**

@@ -11,7 +11,10 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.DeferringLock;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.UnloggedTail;
 import io.blipmq.core.topic.table.Table;
 import java.util.function.Consumer;
@@ -33,6 +36,7 @@ public final class SubscriptionJournal {
   private boolean readByProgram;
 
   private final Cursors cursors;
+  private final RestingRecords resting;
   final @Nullable SettlementRecorder recorder;
 
   @Nullable AttemptStore attempts;
@@ -41,12 +45,13 @@ public final class SubscriptionJournal {
     this.subscription = subscription;
     this.lock = subscription.lock;
     this.cursors = subscription.cursors;
+    this.resting = new RestingRecords(subscription);
     this.recorder =
         subscription.named()
             ? subscription
                 .services()
                 .log()
-                .map(log -> new SettlementRecorder(lock, log, subscription::attempts))
+                .map(log -> new SettlementRecorder(lock, log, subscription::attempts, resting))
                 .orElse(null)
             : null;
   }
@@ -87,10 +92,27 @@ public final class SubscriptionJournal {
     }
   }
 
-  /** Records a new cursor's position. */
-  void added(Cursor cursor) {
-    keepOffsetsIfNeeded(cursor);
+  /** Records a cursor whose position changed while its topic rested. */
+  void changedAtRest(Cursor cursor) {
+    if (cursor.attempts != null && cursor.attempts.isEmpty()) {
+      cursor.attempts.recordSeeks();
+    }
     changed(cursor);
+  }
+
+  /** Returns whether the journal has yet to store a change of a cursor. */
+  boolean isUnrecorded(Cursor cursor) {
+    return recorder != null && (recorder.isUnrecorded(cursor) || resting.isWriting(cursor));
+  }
+
+  /** Records a new cursor's position, unless its topic is new too. */
+  void added(Cursor cursor, boolean inNewTopic) {
+    keepOffsetsIfNeeded(cursor);
+    if (!inNewTopic) {
+      changed(cursor);
+    } else if (isRecovering()) {
+      cursor.recovery().begunWithTopic();
+    }
   }
 
   /** Notes a new consumer. The name alone proves no bridge, because any group may have it. */
@@ -105,7 +127,7 @@ public final class SubscriptionJournal {
     return subscription.named() && subscription.name().startsWith(BRIDGE_GROUP_PREFIX);
   }
 
-  private void keepOffsetsIfNeeded(Cursor cursor) {
+  void keepOffsetsIfNeeded(Cursor cursor) {
     if (subscription.services().journaled()
         && subscription.settings().recordsQos0Offsets()
         && mayResumeByOffset()) {
@@ -194,7 +216,7 @@ public final class SubscriptionJournal {
   }
 
   /** Returns whether the journal is still being read, so that positions are not final. */
-  boolean isRecovering() {
+  public boolean isRecovering() {
     return recorder != null && recorder.isPaused();
   }
 
@@ -247,6 +269,25 @@ public final class SubscriptionJournal {
   /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(Consumer<LogRecord> log) {
     lock.run(() -> cursors.visitAll(cursor -> log.accept(wholeRecord(cursor))));
+  }
+
+  /**
+   * Appends the position in a topic that was resting at {@link #checkpoint(Consumer)}. Requires the
+   * registry lock.
+   */
+  public void checkpoint(TopicEntry entry, Consumer<LogRecord> log) {
+    lock.run(() -> {
+      switch (entry) {
+        case TopicRow row -> resting.append(row, log);
+        case BrokerTopic topic -> {
+          for (Cursor cursor : cursors.of(topic)) {
+            resting.appendSeeks(
+                topic.id(), cursor.attempts == null ? 0 : cursor.attempts.seeks(), log);
+            log.accept(cursor.inspect(SubscriptionJournal::wholeRecord));
+          }
+        }
+      }
+    });
   }
 
   /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.Position;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.delivery.attempt.Failure;
 import io.blipmq.core.delivery.tail.TailPartition;
@@ -10,6 +11,8 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
+import io.blipmq.core.topic.RowPosition;
+import io.blipmq.core.topic.TopicRow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -197,6 +200,42 @@ public record SubscriptionReport(Subscription subscription) {
     return subscription.lock.call(() -> collect(topic));
   }
 
+  /** Returns the counters and the position for a resting topic; empty if it does not read it. */
+  public Optional<SubscriptionStats> stats(TopicRow row) {
+    RowPosition kept = row.position(subscription.id());
+    Position position = subscription.resting.standing(row);
+    if (kept == null || position == null) {
+      return Optional.empty();
+    }
+    RowPosition.Counters counted = kept.counters();
+    long pinned =
+        subscription.services().pins().get().stream()
+            .filter(pin ->
+                pin.topic() == row.id()
+                    && pin.partition() == 0
+                    && kept.offset() <= pin.lastOffset())
+            .mapToLong(LogNeeds.Pin::bytes)
+            .sum();
+    return Optional.of(
+        new SubscriptionStats(
+            subscription.pattern(),
+            subscription.name(),
+            subscription.isPaused(),
+            subscription.lock.call(() -> subscription.consumers.all().size()),
+            position.lag(),
+            0,
+            counted.delivered(),
+            counted.acknowledged(),
+            counted.redelivered(),
+            counted.expired(),
+            counted.dropped(),
+            counted.lost(),
+            counted.deadLettered(),
+            position.oldestUnsettled(),
+            pinned,
+            List.of(position)));
+  }
+
   /** Returns the size of the log segments that its unsettled messages of a topic keep on disk. */
   public long pinnedBytes(BrokerTopic topic) {
     return subscription.lock.call(() -> sumPins(topic));
@@ -204,8 +243,14 @@ public record SubscriptionReport(Subscription subscription) {
 
   /** Returns whether its unsettled messages keep a log segment on disk. */
   public boolean pins(LogNeeds.Pin pin) {
-    return subscription.lock.call(
-        () -> subscription.partitions().anyMatch(partition -> pins(pin, partition)));
+    return subscription.lock.call(() ->
+        subscription.resting.pins(pin)
+            || subscription.partitions().anyMatch(partition -> pins(pin, partition)));
+  }
+
+  /** Like {@link #pins(LogNeeds.Pin)}, only for a resting topic. */
+  public boolean pinsAtRest(LogNeeds.Pin pin) {
+    return subscription.lock.call(() -> subscription.resting.pins(pin));
   }
 
   private long ofWindow(ToLongFunction<TailWindow> figure) {

@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.topic.RowPosition;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -23,8 +24,8 @@ public record SubscriptionTotals(SubscriptionStats stats, int topics) {
 
   /** Adds up the figures of a named subscription. Any thread. */
   public static SubscriptionTotals of(Subscription named) {
-    List<Cursor> cursors = named.lock.call(() -> List.copyOf(named.cursors()));
-    Sums sums = new Sums(named, pinsByTopic(named, cursors.size()));
+    Sums sums = named.lock.call(() -> new Sums(named));
+    List<Cursor> cursors = sums.cursors;
     for (int from = 0; from < cursors.size(); from += CURSORS_PER_STEP) {
       List<Cursor> step = cursors.subList(from, Math.min(cursors.size(), from + CURSORS_PER_STEP));
       named.lock.run(() -> step.forEach(sums::add));
@@ -48,27 +49,40 @@ public record SubscriptionTotals(SubscriptionStats stats, int topics) {
     private final Subscription named;
     private final IntFunction<List<LogNeeds.Pin>> pins;
     private final long nowMillis;
+    private final List<Cursor> cursors;
     private final Map<Long, Long> bytesBySegment = new HashMap<>();
-    private Duration oldest = Duration.ZERO;
+    private Duration oldest;
     private int topics;
     private long lag;
     private long inFlight;
-    private long delivered;
-    private long acknowledged;
-    private long redelivered;
-    private long expired;
-    private long dropped;
-    private long lost;
-    private long deadLettered;
+    private RowPosition.Counters counters;
 
-    Sums(Subscription named, IntFunction<List<LogNeeds.Pin>> pins) {
+    /** Begins with the resting topics, and notes the cursors of the others. Requires the lock. */
+    Sums(Subscription named) {
       this.named = named;
-      this.pins = pins;
+      this.cursors = List.copyOf(named.cursors());
+      this.pins = pinsByTopic(named, cursors.size());
       this.nowMillis = named.services().millis();
+      topics = named.resting.size();
+      lag = named.resting.lag();
+      oldest = named.resting.oldest();
+      counters = named.resting.counters();
+      for (LogNeeds.Pin pin : lag == 0 ? List.<LogNeeds.Pin>of() : named.services().pins().get()) {
+        if (!bytesBySegment.containsKey(pin.segment()) && named.resting.pins(pin)) {
+          bytesBySegment.put(pin.segment(), pin.bytes());
+        }
+      }
     }
 
     /** Requires the subscription's lock. */
     void add(Cursor cursor) {
+      if (cursor.returned) {
+        // Its topic has begun to rest meanwhile.
+        topics++;
+        lag += cursor.partition().visible() - cursor.position();
+        counters = counters.plus(1, cursor.counters().snapshot());
+        return;
+      }
       PairFigures pair = PairFigures.of(named, cursor.partition(), nowMillis);
       if (pair == null) {
         return; // its topic has been deleted meanwhile
@@ -81,14 +95,7 @@ public record SubscriptionTotals(SubscriptionStats stats, int topics) {
       oldest = age.compareTo(oldest) > 0 ? age : oldest;
       lag += pair.position().lag();
       inFlight += pair.inFlight();
-      CursorCounters counters = pair.counters();
-      delivered += counters.delivered;
-      acknowledged += counters.acknowledged;
-      redelivered += counters.redelivered;
-      expired += counters.expired;
-      dropped += counters.dropped;
-      lost += counters.lost;
-      deadLettered += counters.deadLettered;
+      counters = counters.plus(1, pair.counters().snapshot());
       int topic = cursor.brokerTopic().id();
       for (LogNeeds.Pin pin : pins.apply(topic)) {
         if (pin.topic() == topic
@@ -107,13 +114,13 @@ public record SubscriptionTotals(SubscriptionStats stats, int topics) {
           named.lock.call(() -> named.consumers.all().size()),
           lag,
           inFlight,
-          delivered,
-          acknowledged,
-          redelivered,
-          expired,
-          dropped,
-          lost,
-          deadLettered,
+          counters.delivered(),
+          counters.acknowledged(),
+          counters.redelivered(),
+          counters.expired(),
+          counters.dropped(),
+          counters.lost(),
+          counters.deadLettered(),
           oldest,
           bytesBySegment.values().stream().mapToLong(Long::longValue).sum(),
           List.of());

@@ -15,11 +15,11 @@ import java.util.function.Supplier;
 /**
  * The checks' view of the engine.
  *
- * @param topics the current topics, except dormant ones
- * @param topicCount the number of topics, including dormant ones
+ * @param topics the current topics, except resting ones
+ * @param topicCount the number of topics, including resting ones
  * @param subscriptions the current subscriptions
  * @param topic returns a topic by its name; throws if there is none
- * @param awake returns a topic by its name, unless it is dormant
+ * @param awake returns a topic by its name, unless it rests
  * @param readers returns the subscriptions that read a topic
  * @param needs names the group or topic that holds most of the log
  * @param deadLetters knows which dead letters are pending

@@ -85,7 +85,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     String group = DeadLetters.owner(subscription);
     Stream<String> patterns =
         subscription.pattern().isEmpty()
-            ? subscription.positions().partitions().stream().map(one -> one.topic().name())
+            ? subscription.positions().topics().stream()
             : Stream.of(subscription.pattern());
     return patterns
         .distinct()

@@ -87,10 +87,10 @@ public final class Keyspace {
     return new KeyAccess(this, caller, key);
   }
 
-  /** Returns the topics and views that a caller may publish to or read, except dormant topics. */
+  /** Returns the topics and views that a caller may publish to or read. */
   public List<KeyAccess> keys(Caller caller) {
     Set<String> names = new LinkedHashSet<>();
-    broker.awakeTopics().forEach(topic -> names.add(topic.name()));
+    broker.topicNames().forEach(names::add);
     names.addAll(lists.views.names());
     names.forEach(expirations::tryExpire);
     return names.stream()

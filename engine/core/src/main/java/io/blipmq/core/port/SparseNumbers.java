@@ -48,7 +48,11 @@ public final class SparseNumbers {
     private int mask;
 
     public Reader(byte[] bytes) {
-      this.source = ByteBuffer.wrap(bytes);
+      this(ByteBuffer.wrap(bytes));
+    }
+
+    public Reader(ByteBuffer source) {
+      this.source = source;
     }
 
     public long next() {

@@ -80,7 +80,7 @@ public final class DeadLetterTopics {
         .filter(one -> one.group().equals(group) && TopicName.matches(pattern, one.topic()));
   }
 
-  /** Returns a group's dead-letter topic for one topic, and wakes it if it is dormant. */
+  /** Returns a group's dead-letter topic for one topic. */
   public Optional<Source> wake(String topic, String group) {
     return Optional.ofNullable(registry.topics().find(DeadLetters.topic(topic, group)))
         .map(letters -> source(topic, group, letters.partitions().getFirst()));

@@ -12,13 +12,13 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionArrivals;
 import io.blipmq.core.topic.Removal;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.table.Table;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -202,10 +202,13 @@ public final class Epochs {
       return;
     }
     switch (entry) {
-      case DormantTopic dormant ->
+      case TopicRow row ->
           add(
-              dormant.name(),
-              new Removal(dormant.lastArrival(), dormant.next() - 1, clock.moment()),
+              row.name(),
+              new Removal(
+                  row.lastArrival(),
+                  row.endOffset() - 1,
+                  row.first() < row.endOffset() ? clock.moment() : row.partition().removedMoment()),
               true,
               false);
       case BrokerTopic topic -> add(topic, false);

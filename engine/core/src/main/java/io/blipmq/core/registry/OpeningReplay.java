@@ -5,10 +5,10 @@ import io.blipmq.api.TopicName;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Removal;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import java.util.List;
 
 /**
@@ -53,15 +53,15 @@ public final class OpeningReplay {
     }
     missed =
         switch (entry) {
-          case DormantTopic dormant -> reads(dormant);
+          case TopicRow row -> row.first() < row.endOffset() && reads(row);
           case BrokerTopic topic ->
               topic.partitions().stream().anyMatch(one -> reads(one, memoryOnly));
         };
   }
 
-  private boolean reads(DormantTopic topic) {
+  private boolean reads(TopicRow topic) {
     return switch (start) {
-      case StartPosition.Offset at -> at.offset() < topic.next();
+      case StartPosition.Offset at -> at.offset() < topic.endOffset();
       case StartPosition.Time at ->
           at.time().toEpochMilli() <= Math.max(topic.oldestMillis(), topic.newestMillis());
       default -> true;

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
@@ -30,6 +31,7 @@ import io.blipmq.core.topic.RemovedTokenLog;
 import io.blipmq.core.topic.TopicRules;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.table.Tables;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -180,8 +182,8 @@ public final class Registry {
 
   /** Returns the topic to publish to; creates it if it is missing and that is allowed. */
   public BrokerTopic topic(String name) {
-    BrokerTopic topic = topics.find(name);
     refusePublishToOwn(name);
+    BrokerTopic topic = topics.awake(name).orElse(null);
     return topic != null ? topic : firstUse(name, config.createTopics());
   }
 
@@ -221,7 +223,7 @@ public final class Registry {
       return topics.require(name);
     }
     return locked(() -> {
-      BrokerTopic topic = topics.find(name);
+      BrokerTopic topic = topics.findToPublish(name);
       return topic != null ? topic : make(name, TopicOptions.defaults(), TopicOrigin.IMPLICIT);
     });
   }
@@ -332,7 +334,16 @@ public final class Registry {
     Supplier<Subscription> create =
         () -> {
           makeTopic(pattern, group.isPresent(), options);
-          wake(pattern);
+          boolean replays =
+              options
+                  .start()
+                  .filter(start ->
+                      !(start instanceof StartPosition.Latest
+                          || start instanceof StartPosition.LastCommitted))
+                  .isPresent();
+          if (group.isEmpty() && replays) {
+            topics.resting().wake(pattern, 0);
+          }
           return subscriptions.create(pattern, group, options, settings, manner);
         };
     boolean unread = topics.awaitsReader(pattern);
@@ -340,10 +351,18 @@ public final class Registry {
         unread ? () -> services.budget().state().overdraw(create) : create);
   }
 
-  /** Wakes the dormant topics that a new subscription will read. */
-  private void wake(String pattern) {
-    topics.checkWake(pattern);
-    topics.wake(pattern);
+  /**
+   * Wakes the topics whose past a subscriber without a group is about to read; see {@link
+   * RestingTopics#wake(String, long)}. Under the registry lock.
+   */
+  public void wake(Collection<String> patterns, long fromArrival) {
+    if (topics.rows().size() == 0) {
+      return;
+    }
+    expiry.withRoom(() -> {
+      patterns.forEach(pattern -> topics.resting().wake(pattern, fromArrival));
+      return patterns;
+    });
   }
 
   /**
@@ -416,9 +435,6 @@ public final class Registry {
     TopicName.checkPattern(filter);
     locked(() ->
         expiry.withRoomToSpare(() -> {
-          if (consumer.subscription().mayReadHistory()) {
-            wake(filter);
-          }
           subscriptions.addFilter(consumer.subscription(), filter);
           return filter;
         }));
@@ -523,9 +539,20 @@ public final class Registry {
   }
 
   /** Runs an action under the registry lock. */
-  public <T> T locked(Supplier<T> action) {
+  public <T extends @Nullable Object> T locked(Supplier<T> action) {
     registryLock.lock();
     return Callbacks.unlockAfter(registryLock, action);
+  }
+
+  /** Like {@link #locked}, but does nothing if any thread holds the lock, even this one. */
+  void ifUnlocked(Supplier<Boolean> action) {
+    if (!registryLock.isHeldByCurrentThread() && registryLock.tryLock()) {
+      Callbacks.unlockAfter(registryLock, action);
+    }
+  }
+
+  boolean isClosed() {
+    return closed.get();
   }
 
   /**

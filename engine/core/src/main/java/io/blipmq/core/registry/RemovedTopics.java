@@ -18,7 +18,7 @@ import java.util.SequencedMap;
 
 /**
  * The last {@value #MAX_ENTRIES} removals that no partition remembers: deleted and expired topics,
- * and QoS 0 messages that a restart or a dormant topic has dropped. Of earlier ones, only the
+ * and QoS 0 messages that a restart or a resting topic has dropped. Of earlier ones, only the
  * highest arrival number and the latest moment are known. Guarded by {@link Epochs}.
  *
  * <p>It keeps the latest {@link UpstreamLoss} of each topic or pattern in the same way. Of those,

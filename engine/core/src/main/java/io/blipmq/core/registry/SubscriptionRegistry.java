@@ -133,7 +133,13 @@ public final class SubscriptionRegistry {
             ? tails.bytesToJoin(new Tail.Key(pattern, settings.capacity(), passive))
             : OptionalLong.empty();
     List<BrokerTopic> read = joining.isPresent() ? List.of() : topics.readBy(pattern);
-    checkMemory(bytes(identity) + joining.orElse(0), read, "a subscription of " + pattern, passive);
+    long inRows =
+        group.isPresent() && !pattern.isEmpty() ? topics.rowReaders().bytesToFollow(pattern) : 0;
+    checkMemory(
+        bytes(identity) + joining.orElse(0) + inRows,
+        read,
+        "a subscription of " + pattern,
+        passive);
     Subscription subscription = add(identity, settings);
     record(subscription, opened(subscription));
     if (group.isEmpty()) {
@@ -146,8 +152,17 @@ public final class SubscriptionRegistry {
       tails.join(subscription, pattern);
     }
     StartPosition start = options.start().orElseGet(StartPosition.LastCommitted::new);
-    read.forEach(topic -> subscription.addTopic(topic, start));
+    addTopics(subscription, pattern, read, start);
     return subscription;
+  }
+
+  /** Adds some awake topics, and all resting ones that a pattern matches. */
+  private void addTopics(
+      Subscription subscription, String pattern, List<BrokerTopic> awake, StartPosition start) {
+    awake.forEach(topic -> subscription.addTopic(topic, start));
+    if (subscription.named() && !pattern.isEmpty()) {
+      topics.rowReaders().follow(subscription, pattern, start);
+    }
   }
 
   private void checkMemory(long bytes, List<BrokerTopic> topics, String what, boolean passive) {
@@ -168,7 +183,8 @@ public final class SubscriptionRegistry {
             settings,
             services,
             deadLetters,
-            name -> topics.awake(name).map(BrokerTopic::partitions).orElse(List.of()));
+            name -> topics.awake(name).map(BrokerTopic::partitions).orElse(List.of()),
+            topics.rowReaders());
     subscription.journal().storeAttemptsIn(attempts);
     serials.reach(identity.serial());
     services.budget().state().take(bytes(identity), identity.passive());
@@ -198,7 +214,9 @@ public final class SubscriptionRegistry {
     OptionalLong joining = tails.bytesToJoin(subscription, filter);
     List<BrokerTopic> more = joining.isPresent() ? List.of() : unread(subscription, filter);
     checkMemory(
-        FilterIndex.bytes(filter) + joining.orElse(0),
+        FilterIndex.bytes(filter)
+            + joining.orElse(0)
+            + (subscription.named() ? topics.rowReaders().bytesToFollow(filter) : 0),
         more,
         "filter " + filter,
         subscription.identity().passive());
@@ -216,7 +234,7 @@ public final class SubscriptionRegistry {
   private void follow(
       Subscription subscription, String filter, List<BrokerTopic> more, StartPosition start) {
     filters.add(subscription, filter);
-    more.forEach(topic -> subscription.addTopic(topic, start));
+    addTopics(subscription, filter, more, start);
   }
 
   /** Returns the topics that match this filter and for which no other filter keeps cursors. */
@@ -243,6 +261,7 @@ public final class SubscriptionRegistry {
   private boolean unfollow(Subscription subscription, String filter) {
     boolean had = filters.remove(subscription, filter);
     if (had && !tails.leave(subscription, filter)) {
+      topics.rowReaders().unfollow(subscription, topic -> filters.reads(subscription, topic));
       for (BrokerTopic topic : unread(subscription, filter)) {
         if (filters.reads(subscription, topic.name())) {
           TailMemberships.release(subscription, topic);
@@ -329,6 +348,7 @@ public final class SubscriptionRegistry {
         .state()
         .take(-bytes(subscription.identity()), subscription.identity().passive());
     services.budget().release(subscription.times == null ? 0 : TIMES_BYTES);
+    topics.rowReaders().unfollow(subscription, topic -> false);
     tails.forget(subscription);
     filters.forget(subscription);
     removals.forget(subscription);
@@ -423,9 +443,11 @@ public final class SubscriptionRegistry {
                 opened.serial(), opened.pattern(), Optional.of(opened.name()), opened.filter()),
             topics.settings(opened.pattern(), defaults));
     subscription.journal().recovering(true);
-    topics
-        .readBy(opened.pattern())
-        .forEach(topic -> subscription.addTopic(topic, new StartPosition.Earliest()));
+    addTopics(
+        subscription,
+        opened.pattern(),
+        topics.readBy(opened.pattern()),
+        new StartPosition.Earliest());
   }
 
   public void recover(LogRecord.FilterAdded added) {

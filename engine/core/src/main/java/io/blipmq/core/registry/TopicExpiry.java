@@ -3,22 +3,25 @@ package io.blipmq.core.registry;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.delivery.RestingCursor;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.registry.WatchedTopics.Watched;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.StateBudget;
 import io.blipmq.core.topic.TopicContents;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.core.topic.table.Tables;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
+// style: one queue, and the order in which its topics give way
 /**
  * Deletes automatically created topics once they are no longer needed. Guarded by the registry
  * lock, except for {@link #round} and {@link #evict}.
@@ -31,12 +34,14 @@ import java.util.function.Supplier;
  *                  normally                         when memory for state is short
  *   nothing        deleted after a minute           deleted
  *   history        deleted after the history age    deleted
- *   unread QoS 1   kept                             dormant, then deleted with its history
+ *   unread QoS 1   kept                             rests, then deleted with its history
  * </pre>
  *
- * <p>With {@code evictUnreadTopics}, the oldest dormant topics are deleted instead of refusing
- * state. Before a new topic is refused, absent readers lose the QoS 0 messages that alone keep a
- * topic.
+ * <p>In a crowd, {@link RestPolicy} puts topics to rest long before memory is short, and {@link
+ * RowExpiry} deletes them.
+ *
+ * <p>With {@code evictUnreadTopics}, the oldest unread rows are deleted instead of refusing state.
+ * Before a new topic is refused, absent readers lose the QoS 0 messages that alone keep a topic.
  *
  * <p>An earlier release did not record whether a topic with default options was declared. Such a
  * topic is deleted only when memory for state is full.
@@ -45,9 +50,10 @@ import java.util.function.Supplier;
  * publisher that finds it closed publishes to a new topic with the same name.
  */
 public final class TopicExpiry {
-  private static final long QUIET_MILLIS = 60_000;
+  static final long QUIET_MILLIS = 60_000;
   private static final int TURNS_PER_ROUND = 2_000;
   private static final int TURNS_PER_NEW_TOPIC = 32;
+  private static final int TURNS_IN_A_CROWD = 3;
 
   /** A topic with more unread messages than this is never deleted early. */
   private static final int MAX_EVICTED_MESSAGES = 64;
@@ -78,10 +84,14 @@ public final class TopicExpiry {
   private final Optional<RetryingLog> log;
   private final Table retained;
   private final WatchedTopics watched = new WatchedTopics(this::millis, SEARCH_PAUSE_MILLIS);
-  private final DormantTopics dormant;
+  private final RowExpiry rows;
+  private final RestPolicy rests;
 
   /** During replay no topic is deleted: only the engine that wrote the log decides that. */
   private boolean recovering = true;
+
+  /** Whether the replay is ending, and needs the topics that are awake to stay so. */
+  private boolean finishing;
 
   /** Whether the last search through all topics freed any, so that another may end a pause. */
   private boolean searchFreed;
@@ -103,25 +113,35 @@ public final class TopicExpiry {
     this.budget = registry.services().budget().state();
     this.log = log;
     this.retained = registry.tables().table(Tables.RETAINED);
-    this.dormant = new DormantTopics(this, registry, config);
+    this.rows = topics.rowExpiry();
+    this.rests = new RestPolicy(registry, topic -> watch(topic, false));
     retained.whenRemoved(name -> topics.awake(name).ifPresent(watched::release));
+  }
+
+  /** Puts no topic to rest from now until {@link #start}. */
+  public void finishRecovery() {
+    finishing = true;
+  }
+
+  boolean isRecovering() {
+    return recovering;
   }
 
   /** Called when the log has been replayed. */
   public void start() {
+    finishing = false;
     recovering = false;
     boolean liveIds = registry.dedup().stats().ids() > 0;
     unknownStayUntilMillis = millis() + (liveIds ? config.dedupWindow().toMillis() : 0);
   }
 
-  /** Adds a topic that has been created or woken to the queue. */
-  void watch(BrokerTopic topic) {
-    if (mayGo(topic)) {
+  /** Adds a topic that has been created or woken to the queue; see {@link RestPolicy} for youth. */
+  void watch(BrokerTopic topic, boolean young) {
+    if (mayGo(topic) && !(young && rests.addYoung(topic))) {
       watched.add(topic);
     }
-    if (watched.size() + dormant.size() > 2L * topics.size() + TURNS_PER_ROUND) {
+    if (watched.size() > 2L * topics.all().size() + TURNS_PER_ROUND) {
       watched.retain(TopicExpiry::mayGo);
-      dormant.forgetStale();
     }
   }
 
@@ -139,9 +159,19 @@ public final class TopicExpiry {
 
   /** Frees a little memory for state if it is short. Cheap; called before state is added. */
   public void makeRoom() {
+    if (finishing || topics.resting().isChanging()) {
+      return;
+    }
     watched.update();
+    rests.checkYoung();
+    for (int i = 0; i < TURNS_IN_A_CROWD && rests.areTooManyAwake(); i++) {
+      turn(Urgency.NONE);
+    }
     for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isShort(); i++) {
-      turn(Urgency.SHORT);
+      if (recovering || !rows.deleteFinished()) {
+        rests.endYouth();
+        turn(Urgency.SHORT);
+      }
     }
     registry.passiveReaders().makeRoomForState();
   }
@@ -205,7 +235,7 @@ public final class TopicExpiry {
    * that has freed memory. Without a journal, no subscription's backlog gives way.
    */
   private boolean dropUnreadQos0(String newTopic) {
-    if (log.isEmpty() || recovering) {
+    if (log.isEmpty() || recovering || topics.resting().isChanging()) {
       return false;
     }
     long before = budget.usedBytes();
@@ -249,18 +279,22 @@ public final class TopicExpiry {
 
   /**
    * Checks idle topics until the state is an eighth of its limit below both {@code before} and its
-   * current size. Returns whether any topic was deleted or became dormant.
+   * current size. Returns whether any topic was deleted or put to rest.
    */
   private boolean search(long before) {
+    if (topics.resting().isChanging()) {
+      return false;
+    }
     long start = budget.usedBytes();
     long target = Math.min(before, start) - budget.limitBytes() / 8;
     boolean paused = millis() < nextSearchMillis;
-    boolean freed = false;
+    boolean freed = deleteRows(rows::deleteFinished, target);
+    rests.endYouth();
     // The first check of a topic after a message only notes its end.
     for (int pass = 0; pass < 2; pass++) {
       freed |= paused ? searchRecent(target) : searchAll(target);
     }
-    freed |= !recovering && dormant.evictOldest(target);
+    freed |= deleteRows(rows::deleteUnread, target) || budget.usedBytes() < start;
     if (paused && !freed && searchFreed) {
       nextSearchMillis = Long.MIN_VALUE;
       return search(before);
@@ -268,6 +302,14 @@ public final class TopicExpiry {
     searchFreed = paused ? searchFreed : freed;
     if (!paused && hasFreedLittle(start)) {
       nextSearchMillis = millis() + SEARCH_PAUSE_MILLIS;
+    }
+    return freed;
+  }
+
+  private boolean deleteRows(BooleanSupplier deleteOldest, long targetBytes) {
+    boolean freed = false;
+    while (!recovering && budget.usedBytes() > targetBytes && deleteOldest.getAsBoolean()) {
+      freed = true;
     }
     return freed;
   }
@@ -298,7 +340,10 @@ public final class TopicExpiry {
 
   /** Checks the next topics in the queue. Runs on the timer thread, and locks once per topic. */
   public void round() {
-    dormant.evictRequested();
+    boolean more = true;
+    while (more) {
+      more = registry.locked(rests::checkLingering);
+    }
     int turns =
         registry.locked(() -> {
           registry.passiveReaders().makeRoomForState();
@@ -308,12 +353,12 @@ public final class TopicExpiry {
     for (int i = 0; i < turns; i++) {
       registry.locked(() -> turn(budget.isFull() ? Urgency.FULL : Urgency.NONE));
     }
-    dormant.round(TURNS_PER_ROUND);
+    rows.round();
   }
 
   /** Requests the eviction of the messages before an offset, to free log space. Any thread. */
-  public void evict(DormantTopic topic, long before) {
-    dormant.evict(topic, before);
+  public void evict(TopicRow row, long before) {
+    rows.evict(row, before);
   }
 
   /** Whether so many topics have been deleted since the last checkpoint that another one is due. */
@@ -332,7 +377,7 @@ public final class TopicExpiry {
 
   // ---- checking one topic
 
-  /** Checks the next topic in the queue; returns whether it was deleted or became dormant. */
+  /** Checks the next topic in the queue; returns whether it was deleted or put to rest. */
   private boolean turn(Urgency urgency) {
     Watched next = watched.poll();
     if (next == null || !mayGo(next.topic)) {
@@ -367,6 +412,9 @@ public final class TopicExpiry {
     long idleMillis = millis() - one.sinceMillis;
     long ageMillis = config.historyAge().toMillis();
     boolean quiet = idleMillis >= Math.min(QUIET_MILLIS, ageMillis > 0 ? ageMillis : QUIET_MILLIS);
+    if (urgency == Urgency.NONE && !budget.isShort() && rests.restIfDue(topic, idleMillis)) {
+      return true;
+    }
     if ((!quiet && urgency == Urgency.NONE)
         || (topic.origin() == TopicOrigin.UNKNOWN
             && (urgency != Urgency.FULL || millis() < unknownStayUntilMillis))) {
@@ -381,9 +429,10 @@ public final class TopicExpiry {
         switch (contents) {
           case NOTHING -> retire(topic, end);
           case HISTORY ->
-              (sooner || (ageMillis > 0 && idleMillis >= ageMillis)) && retire(topic, end);
-          case UNREAD -> sooner && (sleep(topic, end) || evictUnread(topic, end, urgency));
-          case IN_USE -> false;
+              ((sooner || (ageMillis > 0 && idleMillis >= ageMillis)) && retire(topic, end))
+                  || (sooner && recovering && rest(topic));
+          case UNREAD -> sooner && (rest(topic) || evictUnread(topic, end, urgency));
+          case IN_USE -> sooner && rest(topic);
         };
     if (!gone && contents == TopicContents.HISTORY) {
       recordRead(one);
@@ -391,7 +440,7 @@ public final class TopicExpiry {
     return gone;
   }
 
-  /** Without a journal no topic becomes dormant, so a small one is deleted at once if allowed. */
+  /** Without a journal no topic rests, so a small one is deleted at once if allowed. */
   private boolean evictUnread(BrokerTopic topic, long end, Urgency urgency) {
     long unread = end - partition(topic).firstKept();
     boolean evicted =
@@ -408,12 +457,25 @@ public final class TopicExpiry {
 
   /** Stores the read marks, because after a restart the topic would otherwise count as unread. */
   private void recordRead(Watched one) {
-    if (!one.readRecorded && !recovering && budget.usedBytes() > budget.limitBytes() / 4) {
+    if (!one.readRecorded && recordsRead()) {
       one.readRecorded = true;
-      log.ifPresent(to ->
-          partition(one.topic)
-              .checkpointRead(read -> to.append(read, Durability.MEMORY, Table.NOBODY)));
+      partition(one.topic).checkpointRead(this::append);
     }
+  }
+
+  /** Like {@link #recordRead}, for a new row. A group's own records show what it has read. */
+  void rested(TopicRow row) {
+    if (row.positions().isEmpty() && !row.isUnread() && recordsRead()) {
+      append(row.history());
+    }
+  }
+
+  private boolean recordsRead() {
+    return !recovering && budget.usedBytes() > budget.limitBytes() / 4;
+  }
+
+  private void append(LogRecord read) {
+    log.ifPresent(to -> to.append(read, Durability.MEMORY, Table.NOBODY));
   }
 
   private boolean retire(BrokerTopic topic, long end) {
@@ -441,26 +503,9 @@ public final class TopicExpiry {
     return !registry.mayCreate(name) || retained.get(name) != null;
   }
 
-  private boolean sleep(BrokerTopic topic, long end) {
-    // The dormant form would forget the deletion that publishes have to check.
-    if (topic.expectedDeletion() != null) {
-      return false;
-    }
-    // A topic that must stay is not made dormant: evicting its history would wake it for good.
-    if (topic.origin() != TopicOrigin.IMPLICIT || (!recovering && mustStay(topic.name()))) {
-      return false;
-    }
-    Collection<Subscription> readers =
-        topic.isSubscribed() ? registry.subscriptions().reading(topic.name()) : List.of();
-    Optional<DormantTopic> compact = partition(topic).recovery().dormant();
-    if (compact.isEmpty()
-        || readers.stream().anyMatch(Subscription::mayReadHistory)
-        || !partition(topic).close(end)) {
-      return false;
-    }
-    topics.sleep(topic, compact.get());
-    dormant.add(compact.get());
-    return true;
+  private boolean rest(BrokerTopic topic) {
+    var urgency = RestingCursor.Urgency.SHORT;
+    return topics.resting().suits(topic, urgency) && topics.resting().rest(topic, urgency);
   }
 
   /** Returns the topic's only partition; only topics with default options expire. */

@@ -6,7 +6,6 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.internal.GuardedBy;
-import io.blipmq.api.internal.Plural;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.port.LogRecord;
@@ -14,38 +13,40 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayStore;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PatternScan;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.TopicRules;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
+// style: a topic moves between these maps and the rows, so one class changes both
 /**
- * The topics of a broker by name. A lookup takes no lock; creating and deleting require the
- * registry lock.
+ * The topics of a broker by name. A lookup of an awake topic takes no lock; creating and deleting
+ * require the registry lock.
  *
- * <p>A {@link DormantTopic} wakes when it is requested as a {@link BrokerTopic}, which takes that
- * lock too. The methods that return a {@link TopicEntry} wake nothing.
+ * <p>A {@link TopicRow} wakes when it is requested as a {@link BrokerTopic}, which takes that lock
+ * too. The methods that return a {@link TopicEntry} wake nothing.
  */
 public final class TopicRegistry {
   /** The memory of an empty partition, including its share of the topic, in bytes. */
-  private static final long PARTITION_BYTES = 1_024;
-
-  /** The memory of a dormant topic without its name, in this registry and the log together. */
-  private static final long DORMANT_BYTES = 232;
+  static final long PARTITION_BYTES = 1_024;
 
   /** The prefix of system topics. */
   public static final String SYSTEM = "$SYS/";
@@ -53,8 +54,17 @@ public final class TopicRegistry {
   private final AtomicInteger system = new AtomicInteger();
   private final Map<String, BrokerTopic> awake = new ConcurrentHashMap<>();
   private final Map<String, BrokerTopic> withRetention = new ConcurrentHashMap<>();
-  private final NavigableMap<String, TopicEntry> sorted = new ConcurrentSkipListMap<>();
-  private final Map<Integer, TopicEntry> byId = new ConcurrentHashMap<>();
+  private final NavigableMap<String, BrokerTopic> sorted = new ConcurrentSkipListMap<>();
+  private final Map<Integer, BrokerTopic> byId = new ConcurrentHashMap<>();
+
+  /**
+   * A topic changes its form under this table's monitor, so a lookup under it finds exactly one.
+   */
+  private final RowTable rows;
+
+  private final RestingTopics resting;
+  private final RowReaders rowReaders;
+  private final RowExpiry rowExpiry;
   private final OffsetFloors floors = new OffsetFloors();
   private final Registry registry;
   private final EngineServices services;
@@ -63,8 +73,8 @@ public final class TopicRegistry {
   private final Epochs epochs;
   private final Numbering numbering;
 
-  /** Whether a topic has ever become dormant. Until then, a lookup needs no sorted search. */
-  private volatile boolean hasSlept;
+  /** Whether a topic has ever rested. Until then, a lookup need not search the rows. */
+  private volatile boolean hasRested;
 
   /** The number of messages published to deleted topics. Guarded by this, as is topic removal. */
   @GuardedBy("this")
@@ -77,28 +87,48 @@ public final class TopicRegistry {
     this.rules = rules;
     this.epochs = new Epochs(registry);
     this.numbering = new Numbering();
+    this.rows = new RowTable(services.budget().state());
+    this.resting = new RestingTopics(registry, this);
+    this.rowReaders = new RowReaders(registry, this);
+    this.rowExpiry = new RowExpiry(registry, this);
   }
 
+  /** Returns a topic, and wakes it if it rests. It then stays awake for a while. */
   public @Nullable BrokerTopic find(String name) {
-    BrokerTopic topic = awake.get(name);
-    if (topic != null || !hasSlept || !sorted.containsKey(name)) {
-      return topic;
+    BrokerTopic topic = findToPublish(name);
+    if (topic != null) {
+      topic.noteLookup();
     }
-    return registry.locked(() -> woken(refuseIfOverdrawn(sorted.get(name)))).orElse(null);
+    return topic;
+  }
+
+  /** Like {@link #find}, for a publisher, whose messages reach the topic even if it rests again. */
+  @Nullable BrokerTopic findToPublish(String name) {
+    return switch (entry(name)) {
+      case null -> null;
+      case BrokerTopic topic -> topic;
+      case TopicRow row ->
+          registry.<@Nullable BrokerTopic>locked(() -> woken(() -> entry(name), true));
+    };
   }
 
   /**
-   * Refuses to wake a dormant topic if state exceeds its limit plus the overdraft. Waking must be
-   * possible when the memory for state is full, because only then can the topic be read or deleted.
-   * The overdraft is bounded, because the topic may never become dormant again.
+   * Wakes a topic if it rests. Waking must be possible when the memory for state is full, because
+   * only then can the topic be read or deleted. The overdraft is bounded, because the topic may
+   * never rest again.
    */
-  private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
-    MemoryBudget budget = services.budget();
-    if (entry instanceof DormantTopic
-        && budget.state().usedBytes() > budget.state().overdraftBytes()) {
-      budget.state().check(PARTITION_BYTES, "topic " + entry.name());
-    }
-    return entry;
+  private @Nullable BrokerTopic woken(Supplier<@Nullable TopicEntry> lookup, boolean mayRefuse) {
+    registry.expiry().makeRoom();
+    return switch (lookup.get()) {
+      case null -> null;
+      case BrokerTopic topic -> topic;
+      case TopicRow row -> {
+        if (mayRefuse && !services.budget().state().hasRoomToWake()) {
+          services.budget().state().check(PARTITION_BYTES, "topic " + row.name());
+        }
+        yield resting.wake(row, null, false);
+      }
+    };
   }
 
   public BrokerTopic require(String name) {
@@ -111,19 +141,32 @@ public final class TopicRegistry {
 
   public @Nullable TopicEntry entry(String name) {
     BrokerTopic topic = awake.get(name);
-    return topic != null || !hasSlept ? topic : sorted.get(name);
+    if (topic != null || !hasRested) {
+      return topic;
+    }
+    synchronized (rows) {
+      topic = awake.get(name);
+      return topic != null ? topic : rows.get(name);
+    }
   }
 
   public @Nullable TopicEntry entry(int id) {
-    return byId.get(id);
+    BrokerTopic topic = byId.get(id);
+    if (topic != null || !hasRested) {
+      return topic;
+    }
+    synchronized (rows) {
+      topic = byId.get(id);
+      return topic != null ? topic : rows.get(id);
+    }
   }
 
-  /** Returns the topic of that name, unless it is dormant. */
+  /** Returns the topic of that name, unless it rests. */
   public Optional<BrokerTopic> awake(String name) {
     return Optional.ofNullable(awake.get(name));
   }
 
-  /** Returns all topics except the dormant ones. */
+  /** Returns the topics that are awake. */
   public Collection<BrokerTopic> all() {
     return awake.values();
   }
@@ -143,13 +186,41 @@ public final class TopicRegistry {
 
   /** Returns the topics with a prefix that come after a name, ordered by name. */
   public Stream<TopicEntry> entries(String prefix, String after) {
-    boolean behind = after.compareTo(prefix) >= 0;
-    return sorted.tailMap(behind ? after : prefix, !behind).values().stream()
-        .takeWhile(entry -> entry.name().startsWith(prefix));
+    String first = after.compareTo(prefix) >= 0 ? after + '\0' : prefix;
+    return Stream.iterate(
+            ceiling(first),
+            entry -> entry != null && entry.name().startsWith(prefix),
+            entry -> ceiling(Objects.requireNonNull(entry).name() + '\0'))
+        .map(Objects::requireNonNull);
+  }
+
+  private @Nullable TopicEntry ceiling(String name) {
+    synchronized (rows) {
+      Map.Entry<String, BrokerTopic> topic = sorted.ceilingEntry(name);
+      TopicRow row = rows.ceiling(name);
+      return topic == null || (row != null && row.name().compareTo(topic.getKey()) < 0)
+          ? row
+          : topic.getValue();
+    }
+  }
+
+  /** Returns the awake topics with a prefix, ordered by name. */
+  public Stream<BrokerTopic> awakeWithPrefix(String prefix) {
+    return sorted.tailMap(prefix, true).values().stream()
+        .takeWhile(topic -> topic.name().startsWith(prefix));
+  }
+
+  /** Returns the numbers of all topics. Requires the registry lock. */
+  public int[] ids() {
+    return IntStream.concat(
+            sorted.values().stream().mapToInt(BrokerTopic::id), Arrays.stream(rows.ids()))
+        .toArray();
   }
 
   int size() {
-    return byId.size();
+    synchronized (rows) {
+      return byId.size() + rows.size();
+    }
   }
 
   /** Returns the number of topics, without the system topics. */
@@ -166,24 +237,13 @@ public final class TopicRegistry {
     return published;
   }
 
-  /**
-   * Returns the topics that a name or pattern matches. A pattern skips dormant topics: call {@link
-   * #wake(String)} first if their messages matter.
-   */
+  /** Returns the topic of a name, or the awake topics that a pattern matches. */
   List<BrokerTopic> readBy(String pattern) {
     if (TopicName.isPattern(pattern)) {
-      return matching(pattern, BrokerTopic.class);
+      return PatternScan.matching(sorted, pattern, "").map(Map.Entry::getValue).toList();
     }
     BrokerTopic topic = find(pattern);
     return topic == null ? List.of() : List.of(topic);
-  }
-
-  private <T extends TopicEntry> List<T> matching(String pattern, Class<T> type) {
-    return PatternScan.matching(sorted, pattern, "")
-        .map(Map.Entry::getValue)
-        .filter(type::isInstance)
-        .map(type::cast)
-        .toList();
   }
 
   /** Returns the default settings of a topic's subscriptions; for a pattern, the broker's. */
@@ -210,12 +270,9 @@ public final class TopicRegistry {
 
   /** Appends a topic and its state, unless it has been deleted. Requires the registry lock. */
   public void checkpoint(int id, Consumer<LogRecord> log) {
-    switch (byId.get(id)) {
+    switch (entry(id)) {
       case null -> {}
-      case DormantTopic dormant -> {
-        log.accept(dormant.created());
-        log.accept(dormant.state());
-      }
+      case TopicRow row -> row.checkpoint(log);
       case BrokerTopic topic -> {
         log.accept(topic.created());
         topic.partitions().forEach(partition -> partition.recovery().checkpoint(log));
@@ -236,7 +293,7 @@ public final class TopicRegistry {
   BrokerTopic create(String name, TopicOptions options, TopicOrigin origin) {
     TopicName.check(name);
     log.ifPresent(RetryingLog::refuseIfOwed);
-    long serial = numbering.topics().next(byId::containsKey);
+    long serial = numbering.topics().next(id -> byId.containsKey(id) || rows.has(id));
     Collection<Subscription> readers = registry.subscriptions().readingWithCursors(name);
     TailRegistry.Matches matches = tails().matches(name);
     long cursors = 0;
@@ -262,7 +319,7 @@ public final class TopicRegistry {
             .inLap(lap);
     BrokerTopic topic = new BrokerTopic(created, rules);
     record(topic, created);
-    open(topic, matches, readers, new StartPosition.Earliest());
+    open(topic, matches, readers, new StartPosition.Earliest(), () -> put(topic, true));
     return topic;
   }
 
@@ -275,10 +332,11 @@ public final class TopicRegistry {
       BrokerTopic topic,
       TailRegistry.Matches matches,
       Collection<Subscription> readers,
-      StartPosition start) {
+      StartPosition start,
+      Runnable put) {
     matches.add(topic).forEach(member -> follow(member, topic, start));
     readers.forEach(reader -> follow(reader, topic, start));
-    put(topic);
+    put.run();
     readers.forEach(reader -> tails().widen(reader, topic.name()));
     if (!topic.indexes().isEmpty()) {
       registry.passiveReaders().makeRoomForState();
@@ -289,6 +347,8 @@ public final class TopicRegistry {
   private void follow(Subscription reader, BrokerTopic topic, StartPosition start) {
     if (reader.identity().passive() && services.budget().state().isOverdrawn()) {
       registry.passiveReaders().evict(reader);
+    } else if (start instanceof StartPosition.Earliest) {
+      reader.addNewTopic(topic);
     } else {
       reader.addTopic(topic, start);
     }
@@ -298,11 +358,8 @@ public final class TopicRegistry {
     return partitions * PARTITION_BYTES + MemoryBudget.textBytes(name);
   }
 
-  private static long bytes(TopicEntry entry) {
-    return switch (entry) {
-      case BrokerTopic topic -> bytes(topic.name(), topic.partitions().size());
-      case DormantTopic dormant -> DORMANT_BYTES + MemoryBudget.textBytes(dormant.name());
-    };
+  private static long bytes(BrokerTopic topic) {
+    return bytes(topic.name(), topic.partitions().size());
   }
 
   /**
@@ -357,71 +414,82 @@ public final class TopicRegistry {
     log.ifPresent(state -> state.appendState(RetryingLog.Subject.topic(topic.name()), change));
   }
 
-  // ---- dormant topics, under the registry lock
+  // ---- resting topics, under the registry lock
 
-  /** Replaces a closed topic with its dormant form. */
-  void sleep(BrokerTopic topic, DormantTopic dormant) {
-    tails().remove(topic);
-    epochs.opening().removing(topic, true);
-    epochs.leftMemory(topic);
-    hasSlept = true;
-    put(dormant);
-    topic.delete();
+  public RestingTopics resting() {
+    return resting;
   }
 
-  /** Refuses a subscription if there is no memory to wake the topics that it would read. */
-  void checkWake(String pattern) {
-    int count = size() == awake.size() ? 0 : matching(pattern, DormantTopic.class).size();
-    if (count > 0) {
-      long bytes = count * (PARTITION_BYTES - DORMANT_BYTES + Subscription.CURSOR_BYTES);
-      services
-          .budget()
-          .state()
-          .check(bytes, "the " + Plural.plain(count, "unread topic") + " of " + pattern);
+  public RowReaders rowReaders() {
+    return rowReaders;
+  }
+
+  RowTable rows() {
+    return rows;
+  }
+
+  RowExpiry rowExpiry() {
+    return rowExpiry;
+  }
+
+  /** Replaces a closed topic with its row. */
+  void rest(BrokerTopic topic, TopicRow row) {
+    tails().remove(topic);
+    if (topic.partitions().getFirst().droppable() > 0) {
+      epochs.opening().removing(topic, true);
+      epochs.leftMemory(topic);
     }
+    hasRested = true;
+    TopicRow dated = rowExpiry.add(row);
+    synchronized (rows) {
+      rows.put(null, dated);
+      remove(topic);
+    }
+    topic.delete();
+    registry.expiry().rested(dated);
+  }
+
+  void replace(TopicRow before, TopicRow after) {
+    rowExpiry.remove(before);
+    rows.put(before, rowExpiry.add(after));
+  }
+
+  /** Returns a row's topic, which has no readers and cannot be found yet. */
+  BrokerTopic topicOf(TopicRow row) {
+    var topic = new BrokerTopic(row.created(), rules);
+    topic.partitions().getFirst().recovery().wake(row);
+    return topic;
+  }
+
+  /** Replaces a row with its topic. Subscribers without a name receive only new messages. */
+  void woke(BrokerTopic topic, TopicRow row, boolean young) {
+    rowExpiry.remove(row);
+    List<Subscription> unnamed =
+        registry.subscriptions().readingWithCursors(topic.name()).stream()
+            .filter(one -> !one.named())
+            .toList();
+    open(
+        topic,
+        tails().matches(topic.name()),
+        unnamed,
+        new StartPosition.Latest(),
+        () -> {
+          synchronized (rows) {
+            put(topic, young);
+            rows.remove(row);
+          }
+        });
   }
 
   /** Whether the named topic exists, has messages and has no reader. */
   boolean awaitsReader(String name) {
-    TopicEntry entry = sorted.get(name);
-    return entry instanceof BrokerTopic topic
-        ? !topic.isSubscribed()
-            && topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible())
-        : entry != null;
-  }
-
-  /** Wakes the topics that a name or pattern matches. */
-  public void wake(String pattern) {
-    if (size() > awake.size()) {
-      matching(pattern, DormantTopic.class).forEach(this::wake);
-    }
-  }
-
-  private Optional<BrokerTopic> woken(@Nullable TopicEntry entry) {
-    return switch (entry) {
-      case null -> Optional.empty();
-      case BrokerTopic topic -> Optional.of(topic);
-      case DormantTopic dormant -> {
-        registry.expiry().makeRoom();
-        yield byId.get(dormant.id()) instanceof DormantTopic still
-            ? Optional.of(wake(still))
-            : woken(byId.get(dormant.id()));
-      }
+    return switch (entry(name)) {
+      case null -> false;
+      case TopicRow row -> row.positions().isEmpty();
+      case BrokerTopic topic ->
+          !topic.isSubscribed()
+              && topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible());
     };
-  }
-
-  /** Wakes a dormant topic. Existing subscriptions that match it receive only new messages. */
-  private BrokerTopic wake(DormantTopic dormant) {
-    BrokerTopic topic = new BrokerTopic(dormant.created(), rules);
-    Partition partition = topic.partitions().getFirst();
-    partition.recover(dormant.state());
-    partition.arrivals().woken(dormant);
-    open(
-        topic,
-        tails().matches(topic.name()),
-        registry.subscriptions().readingWithCursors(topic.name()),
-        new StartPosition.Latest());
-    return topic;
   }
 
   // ---- recovery
@@ -429,7 +497,7 @@ public final class TopicRegistry {
   public BrokerTopic recover(LogRecord.TopicCreated record) {
     BrokerTopic topic = new BrokerTopic(record, rules);
     numbering.topics().reach(record.serial());
-    put(topic);
+    put(topic, true);
     return topic;
   }
 
@@ -443,9 +511,13 @@ public final class TopicRegistry {
   }
 
   public Optional<BrokerTopic> byId(int id) {
-    return byId.get(id) instanceof BrokerTopic topic
-        ? Optional.of(topic)
-        : registry.locked(() -> woken(byId.get(id)));
+    return Optional.ofNullable(
+        switch (entry(id)) {
+          case null -> null;
+          case BrokerTopic topic -> topic;
+          case TopicRow row ->
+              registry.<@Nullable BrokerTopic>locked(() -> woken(() -> entry(id), false));
+        });
   }
 
   /** Returns a partition by its topic's id and its index. */
@@ -456,38 +528,37 @@ public final class TopicRegistry {
   }
 
   public void remove(TopicEntry entry) {
-    sorted.remove(entry.name());
-    byId.remove(entry.id());
-    forget(entry);
-  }
-
-  /** Adds a topic, or swaps its awake and dormant forms; a lookup by id always finds one form. */
-  private void put(TopicEntry entry) {
-    services.budget().state().take(bytes(entry));
-    system.addAndGet(entry.name().startsWith(SYSTEM) ? 1 : 0);
-    TopicEntry before = byId.put(entry.id(), entry);
-    sorted.put(entry.name(), entry);
-    if (before != null) {
-      forget(before);
-    }
-    if (entry instanceof BrokerTopic topic) {
-      awake.put(topic.name(), topic);
-      noteRetention(topic);
-      registry.expiry().watch(topic);
-    }
-  }
-
-  private void forget(TopicEntry entry) {
-    if (entry instanceof BrokerTopic topic) {
-      synchronized (this) {
-        awake.remove(topic.name());
-        publishedToGone += topic.publishedSinceStart();
+    switch (entry) {
+      case BrokerTopic topic -> remove(topic);
+      case TopicRow row -> {
+        rowReaders.deleted(row);
+        rowExpiry.remove(row);
+        rows.remove(row);
       }
-      withRetention.remove(topic.name(), topic);
-      registry.expiry().unwatch(topic);
     }
-    system.addAndGet(entry.name().startsWith(SYSTEM) ? -1 : 0);
-    services.budget().state().take(-bytes(entry));
+  }
+
+  private void put(BrokerTopic topic, boolean young) {
+    services.budget().state().take(bytes(topic));
+    system.addAndGet(topic.name().startsWith(SYSTEM) ? 1 : 0);
+    byId.put(topic.id(), topic);
+    sorted.put(topic.name(), topic);
+    awake.put(topic.name(), topic);
+    noteRetention(topic);
+    registry.expiry().watch(topic, young);
+  }
+
+  private void remove(BrokerTopic topic) {
+    sorted.remove(topic.name());
+    byId.remove(topic.id());
+    synchronized (this) {
+      awake.remove(topic.name());
+      publishedToGone += topic.publishedSinceStart();
+    }
+    withRetention.remove(topic.name(), topic);
+    registry.expiry().unwatch(topic);
+    system.addAndGet(topic.name().startsWith(SYSTEM) ? -1 : 0);
+    services.budget().state().take(-bytes(topic));
   }
 
   public DelayStore delayed() {

@@ -3,10 +3,11 @@
  *
  * <pre>
  *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
+ *       │            └──▶ RowTable      the topics that rest: RestingTopics, RowReaders, RowExpiry
  *       ├──────▶ SubscriptionRegistry   name ▶ delivery.Subscription, FilterIndex
  *       ├──────▶ MemoryReclaimer        the order in which memory gives way
  *       ├──────▶ PassiveReaders         ends readers whose memory publishers need
- *       ├──────▶ TopicExpiry            deletes idle implicit topics
+ *       ├──────▶ TopicExpiry            deletes idle implicit topics; RestPolicy rests them
  *       ├──────▶ Epochs, RemovedTopics  what a subscriber with a bookmark has missed
  *       ├──────▶ PendingDeadLetters     which dead letters can still be resent
  *       └──────▶ RetryingLog ──▶ LoneStart ──▶ port.MessageLog

@@ -35,7 +35,7 @@ public final class Callbacks {
   }
 
   /** Runs an action, releases a lock that the caller holds, and runs the action's callbacks. */
-  public static <T> T unlockAfter(Lock held, Supplier<T> action) {
+  public static <T extends @Nullable Object> T unlockAfter(Lock held, Supplier<T> action) {
     List<Runnable> deferred;
     Collection<Runnable> outer;
     try {

@@ -7,8 +7,8 @@ import io.blipmq.core.port.CreationTimes;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a partition's state to a checkpoint, and restores it from the log. One thread recovers,
@@ -32,6 +32,8 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
 
   /** The end offset that the log has shown, by a message or by a state. */
   private long replayedEnd;
+
+  private long countAtRest;
 
   /** Whether the log does not show yet where the offsets after the last restart begin. */
   private volatile boolean restartUnrecorded;
@@ -120,6 +122,10 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
 
   private LogRecord.PartitionState state(long firstKept) {
     checkpointed = chain.next();
+    return state(firstKept, partition.arrivals().landmarks(false));
+  }
+
+  private LogRecord.PartitionState state(long firstKept, List<Long> arrivals) {
     return new LogRecord.PartitionState(
         topic.id(),
         partition.index(),
@@ -129,7 +135,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         history.allLandmarks(chain.next(), chain.bytes()),
         chain.earliestMillis(),
         chain.times().stored(),
-        partition.arrivals().landmarks(),
+        arrivals,
         chain.leadMillis());
   }
 
@@ -153,20 +159,60 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     restartUnrecorded = true;
   }
 
-  /** Returns the dormant form of the partition's topic, if the log has everything that matters. */
-  public Optional<DormantTopic> dormant() {
-    return partition.locked(() -> {
-      long end = partition.visible();
-      List<Long> marks = history.allLandmarks(end, chain.bytes());
-      if (marks.isEmpty() || partition.hasLost() || partition.eviction().isEvicting()) {
-        return Optional.empty();
+  /** Returns the topic as a row without positions; null if the log's state of it is changing. */
+  public @Nullable TopicRow row() {
+    return partition.<@Nullable TopicRow>locked(() -> {
+      if (partition.hasLost() || partition.scanning || partition.eviction().isEvicting()) {
+        return null;
       }
-      long first = Math.max(history.firstLogged(), marks.get(0));
-      long bytes = chain.bytes() - marks.get(1);
-      return end - first > DormantTopic.MAX_MESSAGES
-          ? Optional.empty()
-          : Optional.of(partition.arrivals().dormant(first, bytes, marks.get(2), marks.getLast()));
+      long first = history.firstLogged();
+      var row =
+          new PartitionRow(
+              state(first, partition.arrivals().landmarks(true)),
+              partition.purged(),
+              partition.arrivals().removedMoment(),
+              countAtRest + chain.count(),
+              restartUnrecorded,
+              expiresNanos());
+      List<Long> read = partition.eviction().currentMarks().toList(first);
+      return new TopicRow(
+          topic.id(), topic.lap(), topic.name(), topic.firstOffset(), row, read, List.of(), 0);
     });
+  }
+
+  /** A TTL from the log does not count, because it depends on a wall clock that may be wrong. */
+  private long expiresNanos() {
+    boolean atHand = recoveredEnd == 0 && history.firstStretch() == null;
+    long latest = 0;
+    for (Chunk chunk = atHand ? history.head() : null; chunk != null; chunk = chunk.next) {
+      for (long at = chunk.base; at < Math.min(chunk.end, chain.next()); at++) {
+        long deadline = chunk.deadline(at);
+        if (deadline == 0) {
+          return 0;
+        }
+        latest = latest == 0 ? deadline : Math.max(latest, deadline);
+      }
+    }
+    return latest;
+  }
+
+  /** Continues in a new partition where a resting topic left off. Waking removes nothing. */
+  public void wake(TopicRow row) {
+    PartitionRow kept = row.partition();
+    partition.runLocked(() -> {
+      recover(kept.state());
+      partition.recover(row.history());
+      partition.recoverPurge(kept.purged());
+      partition.arrivals().woken(kept.removedMoment());
+      countAtRest = kept.count();
+      restartUnrecorded = kept.restarted();
+      chain.times().restarted(kept.restarted());
+    });
+  }
+
+  /** Returns how many messages it had got since the broker started when its topic last rested. */
+  long countAtRest() {
+    return countAtRest;
   }
 
   /** Puts messages from the log back at their offsets. */

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Spliterators;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -24,7 +25,7 @@ public final class PatternScan<V> extends Spliterators.AbstractSpliterator<Map.E
   /** Appended to a name, it gives the first string after all names below that name. */
   private static final char AFTER_SEPARATOR = '/' + 1;
 
-  private final NavigableMap<String, V> names;
+  private final Function<String, Iterator<Map.Entry<String, V>>> names;
   private final String pattern;
 
   /** The text that every match starts with. */
@@ -32,15 +33,15 @@ public final class PatternScan<V> extends Spliterators.AbstractSpliterator<Map.E
 
   private Iterator<Map.Entry<String, V>> rest;
 
-  private PatternScan(NavigableMap<String, V> names, String pattern, String after) {
+  private PatternScan(
+      Function<String, Iterator<Map.Entry<String, V>>> names, String pattern, String after) {
     super(Long.MAX_VALUE, ORDERED | NONNULL);
     this.names = names;
     this.pattern = pattern;
     int plus = pattern.indexOf('+');
     // "a/b/#" also matches "a/b".
     prefix = pattern.substring(0, plus >= 0 ? plus : Math.max(0, pattern.length() - "/#".length()));
-    boolean fromStart = after.compareTo(prefix) < 0;
-    rest = names.tailMap(fromStart ? prefix : after, fromStart).entrySet().iterator();
+    rest = names.apply(after.compareTo(prefix) < 0 ? prefix : after + '\0');
   }
 
   /**
@@ -51,10 +52,16 @@ public final class PatternScan<V> extends Spliterators.AbstractSpliterator<Map.E
   public static <V> Stream<Map.Entry<String, V>> matching(
       NavigableMap<String, V> names, String pattern, String after) {
     if (TopicName.isPattern(pattern)) {
-      return StreamSupport.stream(new PatternScan<>(names, pattern, after), false);
+      return scan(from -> names.tailMap(from, true).entrySet().iterator(), pattern, after);
     }
     V value = pattern.compareTo(after) > 0 ? names.get(pattern) : null;
     return value == null ? Stream.empty() : Stream.of(Map.entry(pattern, value));
+  }
+
+  /** Like {@link #matching}, for a pattern and a function that gives the entries from a name on. */
+  public static <V> Stream<Map.Entry<String, V>> scan(
+      Function<String, Iterator<Map.Entry<String, V>>> names, String pattern, String after) {
+    return StreamSupport.stream(new PatternScan<>(names, pattern, after), false);
   }
 
   @Override
@@ -102,6 +109,6 @@ public final class PatternScan<V> extends Spliterators.AbstractSpliterator<Map.E
   }
 
   private void seek(String from) {
-    rest = names.tailMap(from, true).entrySet().iterator();
+    rest = names.apply(from);
   }
 }

@@ -215,6 +215,11 @@ public final class StateBudget {
     return borrowed.get() > 0 && used.get() > Math.max(overdraftBytes(), recoveredLimit());
   }
 
+  /** Whether a resting topic may wake for a consumer, which is how state becomes free again. */
+  public boolean hasRoomToWake() {
+    return fixedBytes() <= Math.max(overdraftBytes(), recoveredLimit());
+  }
+
   /** Whether memory is short, and borrowed state takes room from messages. */
   public boolean hasLentTooMuch() {
     return borrowed.get() > borrowedAllowance() && memory.pressure() == MemoryPressure.HIGH;

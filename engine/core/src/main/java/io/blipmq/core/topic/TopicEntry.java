@@ -2,8 +2,8 @@ package io.blipmq.core.topic;
 
 import io.blipmq.core.port.Serials;
 
-/** A topic as the broker lists it: ready for use, or dormant. */
-public sealed interface TopicEntry permits BrokerTopic, DormantTopic {
+/** A topic as the broker lists it: awake, or resting as a row. */
+public sealed interface TopicEntry permits BrokerTopic, TopicRow {
   /** Returns the topic's number in the journal, which a later topic may reuse. */
   int id();
 

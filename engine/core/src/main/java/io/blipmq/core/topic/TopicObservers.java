@@ -49,6 +49,10 @@ public final class TopicObservers<P> {
     resultIndexer.accept(partition);
   }
 
+  public boolean isObserved(String topic) {
+    return observers.containsKey(topic);
+  }
+
   public void remove(String topic) {
     observers.remove(topic);
   }

@@ -346,13 +346,11 @@ class EpochsTest {
   }
 
   @Test
-  void aDeletedDormantTopicIsAGapUpToItsLastMessage() {
+  void aDeletedRestingTopicIsAGapUpToItsLastMessage() {
     long epoch = bookmark().epoch;
     engine.publish("t", Message.of("a"), Message.of("b"));
     long batch = engine.services().arrivals().last();
-    epochs()
-        .deleted(
-            engine.broker.topic("t").partitions().getFirst().recovery().dormant().orElseThrow());
+    epochs().deleted(engine.broker.topic("t").partitions().getFirst().recovery().row());
 
     assertThat(missed(new Bookmark(epoch, new ArrivalMark(batch, 1, batch)), "t"))
         .isEqualTo(Missed.CERTAIN);

@@ -114,7 +114,7 @@ class FullBrokerTest {
 
   @Test
   void refusalsThatLeaveAnEmptyTopicDoNotEachCheckAllTopicsInUse() {
-    engine = journaled(16 << 20);
+    engine = journaled(4 << 20);
     forgetSession();
     assertThat(reply(QoS.AT_MOST_ONCE)).isTrue();
     int topics = fill(i -> accepts(status(i), message("v", QoS.AT_LEAST_ONCE)));
@@ -198,12 +198,16 @@ class FullBrokerTest {
 
   @Test
   void theRoomThatASlowWorkerFreesIsFoundAtOnce() {
-    engine = journaled(16 << 20);
+    engine = journaled(4 << 20);
     Engine.Reader worker = engine.reader("status/#", SubscribeOptions.group("slow"));
     int topics = fill(i -> accepts(status(i), message("v", QoS.AT_LEAST_ONCE)));
+    // The topics that wake for the worker take memory too, until it has made up for them.
+    for (int i = 0; i < 100; i++) {
+      worker.ackAll(worker.poll(2));
+    }
     time.advance(LONGER_THAN_A_PAUSE);
 
-    for (int i = 0; i < 200; i++) {
+    for (int i = 0; i < 400; i++) {
       worker.ackAll(worker.poll(2));
       assertThat(accepts(status(topics + i), message("v", QoS.AT_LEAST_ONCE))).as("%d", i).isTrue();
       time.advance(Duration.ofMillis(10));

@@ -297,13 +297,13 @@ class MemoryReclaimerTest {
     engine.reader("jobs", SubscribeOptions.group("g")).close();
     publish("jobs", 10, QoS.AT_LEAST_ONCE);
 
-    assertThat(scan(10_000)).isEqualTo(10_000);
+    assertThat(scan(20_000)).isEqualTo(20_000);
 
     assertThat(engine.broker.stats().drops().unread())
         .isPositive()
-        .isEqualTo(10_006 - engine.broker.stats().topics());
+        .isEqualTo(20_006 - engine.broker.stats().topics());
     assertThat(history("home/scanner/0/rssi")).isEmpty();
-    assertThat(history("home/scanner/9990/rssi")).hasSize(1);
+    assertThat(history("home/scanner/19990/rssi")).hasSize(1);
     assertThat(history("home/lamp/+")).hasSize(5);
     assertThat(drain(engine.reader("jobs", SubscribeOptions.group("g")))).hasSize(1);
     assertThat(engine.broker.memoryStats().refusedState()).isZero();
@@ -442,18 +442,19 @@ class MemoryReclaimerTest {
               for (int i = 0; i < 100_000; i++) {
                 String name = crowded ? "reply/" + i : "reply/" + i / 100 + "/" + i;
                 publish(name + "x".repeat(100), 1, QoS.AT_LEAST_ONCE);
+
                 engine.time.advance(Duration.ofMillis(1));
               }
             })
         .isInstanceOf(BlipException.QueueFull.class);
     assertThat(used()).isBetween((long) LIMIT, LIMIT / 100L * (crowded ? 105 : 112));
-    assertThat(findings())
-        .extracting(Finding::title)
-        .contains("Memory is short, and new topics may be refused");
 
     assertUpdatesPass(prompt);
     engine.broker.table("sessions").put("lamp", Message.of(new byte[300]), Table.NOBODY);
     engine.setReader("lamp", "house/#");
+    assertThat(findings())
+        .extracting(Finding::title)
+        .contains("Memory is short, and new topics may be refused");
   }
 
   @Test

@@ -28,8 +28,8 @@ import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.core.topic.table.Tables;
 import io.blipmq.testkit.Configs;
@@ -204,14 +204,15 @@ class TopicExpiryTest {
     publish("in-flight", QoS.AT_LEAST_ONCE);
     assertThat(all.poll()).hasSize(1);
 
-    for (int i = 0; i < 1_000; i++) {
+    for (int i = 0; i < 5_000; i++) {
       useOnce(1, QoS.AT_LEAST_ONCE);
       List<Engine.Got> got = all.poll();
       assertThat(got).extracting(Engine.Got::topic).containsExactly("reply/" + i);
       all.ackAll(got);
+      all.consumer.addCredit(1, 0);
     }
 
-    assertThat(has("reply/0")).isFalse();
+    assertThat(has("reply/100")).isFalse();
     restart(Restart.FROM_THE_BEGINNING);
     assertThat(engine.reader("#", SubscribeOptions.group("all")).poll())
         .extracting(Engine.Got::topic)
@@ -320,18 +321,18 @@ class TopicExpiryTest {
     assertThat(engine.broker.stats().drops().unread()).isEqualTo(1_200);
   }
 
-  private DormantTopic dormant(String topic) {
+  private TopicRow resting(String topic) {
     publish(topic, QoS.AT_LEAST_ONCE);
     publish(topic, QoS.AT_LEAST_ONCE);
     crowd();
-    return (DormantTopic) java.util.Objects.requireNonNull(engine.topics().entry(topic));
+    return (TopicRow) java.util.Objects.requireNonNull(engine.topics().entry(topic));
   }
 
   @ParameterizedTest
   @EnumSource
-  void aDormantTopicWakesForAGroupOnAPatternAndForAPublisher(Restart how) {
-    dormant("jobs/a");
-    dormant("other");
+  void aRestingTopicWakesForAGroupOnAPatternAndForAPublisher(Restart how) {
+    resting("jobs/a");
+    resting("other");
     Engine.Reader live = engine.setReader("", "other/#");
     assertThat(publish("other", QoS.AT_LEAST_ONCE)).isEqualTo(2);
     assertThat(live.poll()).extracting(Engine.Got::offset).containsExactly(2L);
@@ -345,8 +346,8 @@ class TopicExpiryTest {
   }
 
   @Test
-  void theLogKeepsADormantTopicsMessagesUntilItIsShortOfSpace() {
-    int id = dormant("t").id();
+  void theLogKeepsARestingTopicsMessagesUntilItIsShortOfSpace() {
+    int id = resting("t").id();
     LogNeeds needs = engine.needs();
     assertThat(needs.need(id, 0, 0, 1)).isEqualTo(LogNeeds.Need.UNREAD_HISTORY);
 
@@ -358,7 +359,7 @@ class TopicExpiryTest {
   }
 
   @Test
-  void dormantTopicsThatWakeForGoodCannotExhaustMemory() {
+  void restingTopicsThatWakeForGoodCannotExhaustMemory() {
     useOnce(1_400, QoS.AT_LEAST_ONCE);
     Message later = message(QoS.AT_LEAST_ONCE).delay(Duration.ofDays(1)).build();
 

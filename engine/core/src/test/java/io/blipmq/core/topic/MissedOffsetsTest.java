@@ -75,7 +75,7 @@ final class MissedOffsetsTest {
   }
 
   private List<Long> landmarkOffsets() {
-    List<Long> pairs = partition().locked(arrivals()::landmarks);
+    List<Long> pairs = partition().locked(() -> arrivals().landmarks(false));
     List<Long> offsets = new ArrayList<>();
     for (int i = 0; i < pairs.size(); i += 2) {
       offsets.add(pairs.get(i));
@@ -208,16 +208,16 @@ final class MissedOffsetsTest {
   }
 
   @Test
-  void aDormantTopicRemembersWhatWasPurgedAndWhen() {
+  void aRestingTopicRemembersWhatWasPurgedAndWhen() {
     engine = Engine.on(BrokerConfig.defaults(1 << 20), new MemoryLog());
     publish(4);
     ArrivalMark earlier = beginReplay();
     purge(2);
     ArrivalMark later = beginReplay();
-    for (int i = 0; i < 700 && engine.topics().entry("t") instanceof BrokerTopic; i++) {
+    for (int i = 0; i < 5_000 && engine.topics().entry("t") instanceof BrokerTopic; i++) {
       engine.publish("other/" + i, "m");
     }
-    assertThat(engine.topics().entry("t")).isInstanceOf(DormantTopic.class);
+    assertThat(engine.topics().entry("t")).isInstanceOf(TopicRow.class);
 
     assertThat(
             Stream.of(earlier, later, before(1), before(2))
@@ -300,7 +300,8 @@ final class MissedOffsetsTest {
     publish(1);
     partition().skipTo(100);
 
-    assertThat(partition().locked(arrivals()::landmarks)).endsWith(100L, numbers.getLast());
+    assertThat(partition().locked(() -> arrivals().landmarks(false)))
+        .endsWith(100L, numbers.getLast());
   }
 
   @Test

@@ -217,7 +217,7 @@ class PartitionArrivalsTest {
   }
 
   @Test
-  void aDormantTopicKeepsItsNumbers() {
+  void aRestingTopicKeepsItsNumbers() {
     engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
     ArrivalMark first = now();
     publish(1);
@@ -225,10 +225,10 @@ class PartitionArrivalsTest {
     publish(2);
     ArrivalMark last = now();
     engine.broker.admin().purge("t", List.of(1L));
-    for (int i = 0; i < 700; i++) {
+    for (int i = 0; i < 5_000 && engine.topics().entry("t") instanceof BrokerTopic; i++) {
       engine.publish("other/" + i, "m");
     }
-    assertThat(engine.topics().entry("t")).isInstanceOf(DormantTopic.class);
+    assertThat(engine.topics().entry("t")).isInstanceOf(TopicRow.class);
     restartFromCheckpoint();
 
     assertThat(missedAtResume(first)).isNotEqualTo(Missed.NONE);

@@ -1,15 +1,16 @@
 package io.blipmq.journal.recovery;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blipmq.core.port.BytePages;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.segment.SegmentAudit;
-import java.util.HashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 
 /** Maps topic numbers to names, for log and error messages. Thread-safe. */
 public final class TopicNames {
-  private final Map<Integer, String> names = new HashMap<>();
+  private final BytePages names = new BytePages();
 
   /** Updates the names if the record creates or deletes a topic. */
   public void see(LogRecord record) {
@@ -21,7 +22,7 @@ public final class TopicNames {
   }
 
   private synchronized void put(LogRecord.TopicCreated created) {
-    names.put(created.topic(), created.name());
+    names.put(created.topic(), created.name().getBytes(UTF_8));
   }
 
   private synchronized void remove(LogRecord.TopicDeleted deleted) {
@@ -29,7 +30,7 @@ public final class TopicNames {
   }
 
   synchronized boolean knows(int topic) {
-    return names.containsKey(topic);
+    return names.get(topic) != null;
   }
 
   /** Describes lost offsets in a user's terms; empty if their topic does not exist any more. */
@@ -38,6 +39,7 @@ public final class TopicNames {
       return Optional.of("error texts of failed attempts");
     }
     return Optional.ofNullable(names.get(lost.topic()))
+        .map(name -> UTF_8.decode(name).toString())
         .map(name ->
             lost.partition() == LogRecord.Delay.PARTITION
                 ? "delayed messages of " + name

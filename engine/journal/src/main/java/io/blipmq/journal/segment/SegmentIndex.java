@@ -21,7 +21,7 @@ public final class SegmentIndex implements AutoCloseable {
   private static final long ANY_SIZE = -1;
 
   private final SegmentFile file;
-  private final ByteBuffer buffer;
+  private ByteBuffer buffer;
   private final long bytes;
   private final int partitions;
   private final long segmentBytes;
@@ -31,7 +31,7 @@ public final class SegmentIndex implements AutoCloseable {
     this.file = file;
     this.bytes = bytes;
     this.partitions = partitions;
-    this.buffer = newBuffer();
+    this.buffer = ByteBuffer.allocate(0);
   }
 
   /**
@@ -113,6 +113,9 @@ public final class SegmentIndex implements AutoCloseable {
   }
 
   private ByteBuffer read(long position, int length) throws IOException {
+    if (buffer.capacity() < length) {
+      buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+    }
     return read(buffer, position, length);
   }
 
@@ -131,8 +134,19 @@ public final class SegmentIndex implements AutoCloseable {
     long key = IndexDescriptor.key(topic, partition);
     int low = 0;
     int high = partitions - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
+    long lowKey = 0;
+    long highKey = 0;
+    for (int step = 0; low <= high; step++) {
+      // Topic numbers are mostly consecutive, so every other step estimates the place from the
+      // ends.
+      int middle =
+          step == 0
+              ? low
+              : step == 1
+                  ? high
+                  : step % 2 == 0
+                      ? estimate(low, high, (double) (key - lowKey) / (highKey - lowKey))
+                      : (low + high) >>> 1;
       ByteBuffer one = read(IndexDescriptor.bytes(middle, 0), IndexDescriptor.PARTITION_BYTES);
       long found = IndexDescriptor.key(one.getInt(), one.getInt());
       if (found == key) {
@@ -142,11 +156,18 @@ public final class SegmentIndex implements AutoCloseable {
             : entriesOf(one.getInt(), one.getInt(), from, last);
       } else if (found < key) {
         low = middle + 1;
+        lowKey = found;
       } else {
         high = middle - 1;
+        highKey = found;
       }
     }
     return IndexEntries.NONE;
+  }
+
+  /** Returns the place at a fraction of the way from the one before a range to the one after it. */
+  private static int estimate(int low, int high, double fraction) {
+    return Math.clamp(low - 1 + Math.round(fraction * (high - low + 2)), low, high);
   }
 
   private IndexEntries entriesOf(int first, int count, long from, long last) throws IOException {

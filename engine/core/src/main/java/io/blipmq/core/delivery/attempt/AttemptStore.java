@@ -131,6 +131,11 @@ public final class AttemptStore {
         Serials.number(group), topic, partition, reset, errors().next(), rows, seeks);
   }
 
+  /** Returns the record of how often the group has been moved in a topic with one partition. */
+  public LogRecord seeks(int topic, int seeks) {
+    return record(topic, 0, false, seeks, List.of());
+  }
+
   /** Appends rows. The settlement record that follows tells whether they were stored. */
   void append(LogRecord rows) {
     log.append(rows, Durability.MEMORY, Table.NOBODY);

@@ -107,6 +107,25 @@ public final class AttemptTable {
   /** Starts a new generation of all messages, after a seek has cleared the table. */
   public void sought() {
     seeks++;
+    recordSeeks();
+  }
+
+  /** Returns whether the number of seeks is all that it has, and the journal has that. */
+  public boolean isEmpty() {
+    return rows.first() == null && entries.isEmpty() && !next.reset && !writing.reset;
+  }
+
+  public int seeks() {
+    return seeks;
+  }
+
+  /** Sets the number of seeks, which a row has kept. */
+  public void seeks(int count) {
+    seeks = count;
+  }
+
+  /** Has the next round end all earlier rows, after a seek that the journal does not have yet. */
+  public void recordSeeks() {
     next.reset = true;
     store.changed(this);
   }

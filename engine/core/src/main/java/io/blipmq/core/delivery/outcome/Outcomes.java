@@ -175,7 +175,11 @@ public final class Outcomes {
       long from = packed.next();
       set(from, from + length, Outcome.of((int) packed.next()));
     }
-    // Outcomes that a seek has removed must still advance the revision.
+    keepRevising();
+  }
+
+  /** Outcomes that a seek has removed must still advance the revision. */
+  void keepRevising() {
     end = revision == 0 ? end : Math.max(end, 1);
   }
 

@@ -2,9 +2,11 @@ package io.blipmq.core.delivery.outcome;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.port.OutcomeUpdate;
 import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.RowPosition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +66,18 @@ public final class SettlementLedger {
     } else {
       outcomes = kept;
     }
+  }
+
+  /** Returns all outcomes if they fit into a row; else null. */
+  public @Nullable OutcomeUpdate fewOutcomes() {
+    OutcomeUpdate all = outcomes.isLarge() ? null : outcomes.all();
+    return all != null && RowPosition.fits(all) ? all : null;
+  }
+
+  /** Takes the outcomes of a row, in a ledger that has just been created at its position. */
+  public void restore(LogRecord.Settle whole) {
+    outcomes.recover(whole, 0, 0);
+    outcomes.keepRevising();
   }
 
   public Outcomes outcomes() {

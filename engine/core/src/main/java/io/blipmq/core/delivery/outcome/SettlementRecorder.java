@@ -29,8 +29,9 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
   private final DeferringLock lock;
   private final Supplier<@Nullable AttemptStore> store;
   private final MessageLog log;
-  private final Set<Source> changed = new LinkedHashSet<>();
-  private final List<Source> written = new ArrayList<>();
+  private final Resting resting;
+  private Set<Source> changed = new LinkedHashSet<>();
+  private Set<Source> written = new LinkedHashSet<>();
   private List<RecordedListener> now = new ArrayList<>();
   private List<RecordedListener> next = new ArrayList<>();
   private int underWay;
@@ -59,8 +60,20 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
     void recordRefused();
   }
 
+  /** The positions that have changed in rows. They may be millions, so a round takes only some. */
+  public interface Resting {
+    boolean isEmpty();
+
+    /** Returns the records for a round. */
+    List<LogRecord> nextRecords();
+
+    /** Ends the round; if it was refused, its positions count as changed again. */
+    void answered(boolean refused);
+  }
+
   public SettlementRecorder(
-      DeferringLock lock, MessageLog log, Supplier<@Nullable AttemptStore> store) {
+      DeferringLock lock, MessageLog log, Supplier<@Nullable AttemptStore> store, Resting resting) {
+    this.resting = resting;
     this.lock = lock;
     this.store = store;
     this.log = log;
@@ -72,6 +85,15 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
       changed.add(cursor);
       lastChanged = cursor;
     }
+  }
+
+  /** Returns whether the journal has yet to store a change of a cursor. */
+  public boolean isUnrecorded(Source cursor) {
+    return !paused && (changed.contains(cursor) || written.contains(cursor));
+  }
+
+  private boolean isUnchanged() {
+    return changed.isEmpty() && resting.isEmpty();
   }
 
   /** Forgets a cursor whose topic is gone. */
@@ -97,35 +119,40 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
       justFailed = false;
       return;
     }
-    if (paused || underWay > 0 || (changed.isEmpty() && (!unsynced || next.isEmpty()))) {
+    if (paused || underWay > 0 || (isUnchanged() && (!unsynced || next.isEmpty()))) {
       return;
     }
-    List<RecordedListener> empty = now;
-    now = next;
-    next = empty;
+    List<LogRecord> ofRows = resting.nextRecords();
+    if (resting.isEmpty()) {
+      List<RecordedListener> empty = now;
+      now = next;
+      next = empty;
+    }
     awaited = !now.isEmpty();
-    written.clear();
-    written.addAll(changed);
-    changed.clear();
+    Set<Source> round = changed;
+    changed = written;
+    written = round;
     lastChanged = null;
     failure = null;
     AttemptStore attempts = store.get();
     if (attempts != null) {
       attempts.recording();
     }
-    underWay = Math.max(1, written.size());
-    if (written.isEmpty()) {
+    underWay = Math.max(1, round.size() + ofRows.size());
+    if (round.isEmpty() && ofRows.isEmpty()) {
       log.append(MessageLog.BARRIER, Durability.MEMORY, this);
       return;
     }
-    for (Source cursor : written) {
+    ofRows.forEach(record -> log.append(record, Durability.MEMORY, this));
+    // The log may answer at once, and the last answer clears the set.
+    for (Source cursor : List.copyOf(round)) {
       log.append(cursor.nextRecord(), Durability.MEMORY, this);
     }
   }
 
   /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
   public boolean isRecorded(RecordedListener listener) {
-    if (!changed.isEmpty() || (unsynced && underWay == 0)) {
+    if (!isUnchanged() || (unsynced && underWay == 0)) {
       next.add(listener);
       flush();
       return false;
@@ -170,7 +197,8 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
           now.forEach(listener -> lock.later(() -> tell(listener, why)));
         }
         now.clear();
-        if (why == null && changed.isEmpty() && !unsynced) {
+        resting.answered(why != null);
+        if (why == null && isUnchanged() && !unsynced) {
           // The settlements that these listeners waited for were deleted with their topic.
           next.forEach(listener -> lock.later(listener::recorded));
           next.clear();
@@ -179,6 +207,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
           written.forEach(Source::recordRefused);
           changed.addAll(written);
         }
+        written.clear();
       }
     });
   }

@@ -14,10 +14,12 @@ import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.table.Tables;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -49,6 +51,7 @@ public final class Checkpoint extends Timeout {
   /** The maximum number of parts that may wait for the log's answer. */
   private static final int MAX_UNANSWERED = 2_000;
 
+  private static final int TOPICS_PER_PART = 64;
   private static final long PAUSE_NANOS = 2_000_000;
 
   private final Registry registry;
@@ -166,7 +169,8 @@ public final class Checkpoint extends Timeout {
       case TOPICS -> {
         if (topics.isEmpty()) {
           // Take the lock: a topic that was logged before the checkpoint may not be listed yet.
-          topics.addAll(registry.locked(this::topicParts));
+          int[] ids = registry.locked(registry.topics()::ids);
+          topics.add(forEach(topics, ids, 0, registry.topics()::checkpoint));
         }
         drain(topics, log);
         phase = topics.isEmpty() ? Phase.REST : Phase.TOPICS;
@@ -210,14 +214,47 @@ public final class Checkpoint extends Timeout {
     }
   }
 
-  private List<Consumer<Consumer<LogRecord>>> topicParts() {
-    List<Consumer<Consumer<LogRecord>>> parts = new ArrayList<>();
-    registry
-        .topics()
-        .entries("", "")
-        .mapToInt(TopicEntry::id)
-        .forEach(id -> parts.add(log -> locked(() -> registry.topics().checkpoint(id, log))));
-    return parts;
+  /**
+   * Returns a part that writes a slice of some topics under the registry lock, and queues the rest.
+   */
+  private Consumer<Consumer<LogRecord>> forEach(
+      Queue<Consumer<Consumer<LogRecord>>> queue,
+      int[] ids,
+      int from,
+      BiConsumer<Integer, Consumer<LogRecord>> write) {
+    return log -> {
+      int to =
+          Math.min(ids.length, from + registry.services().environment().limit(TOPICS_PER_PART));
+      locked(() -> Arrays.stream(ids, from, to).forEach(id -> write.accept(id, log)));
+      if (to < ids.length) {
+        queue.add(forEach(queue, ids, to, write));
+      }
+    };
+  }
+
+  /** No topic rests or wakes under the registry lock, so each is in exactly one of the lists. */
+  private void write(Subscription subscription, Consumer<LogRecord> log) {
+    registry.subscriptions().checkpoint(subscription, log);
+    writeSlice(subscription.journal().checkpointAttempts(), log);
+    int[] resting = subscription.resting.topics();
+    if (resting.length > 0) {
+      rest.add(
+          forEach(
+              rest,
+              resting,
+              0,
+              (id, to) -> {
+                TopicEntry topic = registry.topics().entry(id);
+                if (topic != null
+                    && registry
+                        .subscriptions()
+                        .byId(subscription.id())
+                        .filter(subscription::equals)
+                        .isPresent()) {
+                  subscription.journal().checkpoint(topic, to);
+                }
+              }));
+    }
   }
 
   private List<Consumer<Consumer<LogRecord>>> restParts() {
@@ -234,8 +271,7 @@ public final class Checkpoint extends Timeout {
     }
     for (Subscription subscription :
         registry.locked(() -> List.copyOf(registry.subscriptions().all()))) {
-      parts.add(log -> locked(() -> registry.subscriptions().checkpoint(subscription, log)));
-      parts.add(log -> writeSlice(subscription.journal().checkpointAttempts(), log));
+      parts.add(log -> locked(() -> write(subscription, log)));
     }
     // Write the read marks of dead-letter topics again. Recovery ignores the settlements between a
     // topic's part and its group's part, because it does not know the group yet.

@@ -8,14 +8,14 @@ import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.RowPosition;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
@@ -55,11 +55,12 @@ public record EngineNeeds(
     }
     TopicEntry entry = topics.entry(topic);
     Need need =
-        entry instanceof DormantTopic dormant
-            ? dormant.need(last)
+        entry instanceof TopicRow row
+            ? (partition == 0 ? row.need(last) : Need.NONE)
             : partition(entry, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
-    // If the topic has just become dormant, the old entry needs nothing, so ask the new one.
-    boolean changed = need == Need.NONE && !Objects.equals(topics.entry(topic), entry);
+    // A topic that has just begun to rest has lost its readers, so ask its row.
+    boolean changed =
+        need != Need.REQUIRED && entry instanceof BrokerTopic && !entry.equals(topics.entry(topic));
     return changed ? need(topic, partition, first, last) : need;
   }
 
@@ -69,9 +70,9 @@ public record EngineNeeds(
         : Optional.empty();
   }
 
-  /** Returns the topic with this id, unless it is dormant or deleted. */
-  public Optional<BrokerTopic> awake(int id) {
-    return topics.entry(id) instanceof BrokerTopic topic ? Optional.of(topic) : Optional.empty();
+  /** Returns the topic with this id, unless it is deleted. */
+  public Optional<TopicEntry> topic(int id) {
+    return Optional.ofNullable(topics.entry(id));
   }
 
   @Override
@@ -80,8 +81,8 @@ public record EngineNeeds(
       return;
     }
     TopicEntry entry = topics.entry(topic);
-    if (entry instanceof DormantTopic dormant) {
-      topics.expiry().evict(dormant, last + 1);
+    if (entry instanceof TopicRow row) {
+      topics.expiry().evict(row, last + 1);
     }
     partition(entry, partition).ifPresent(one -> one.evict(last + 1));
   }
@@ -112,12 +113,12 @@ public record EngineNeeds(
   }
 
   private Stream<Holder> largest(
-      Map<Integer, Long> bytes, BiFunction<BrokerTopic, Long, Holder> holder) {
+      Map<Integer, Long> bytes, BiFunction<TopicEntry, Long, Holder> holder) {
     return bytes.entrySet().stream()
         .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
         .limit(MAX_TOPICS)
         .flatMap(entry ->
-            awake(entry.getKey()).map(topic -> holder.apply(topic, entry.getValue())).stream());
+            topic(entry.getKey()).map(topic -> holder.apply(topic, entry.getValue())).stream());
   }
 
   private static Map<Integer, Long> bytesByTopic(List<Pin> pins, boolean delayed) {
@@ -133,6 +134,18 @@ public record EngineNeeds(
       }
     }
     return bytes;
+  }
+
+  private Holder of(TopicEntry entry, long bytes) {
+    return switch (entry) {
+      case BrokerTopic topic -> of(topic, bytes);
+      case TopicRow row ->
+          row.positions().stream()
+              .min(Comparator.comparingLong(RowPosition::offset))
+              .flatMap(slowest -> subscriptions.byId(slowest.subscription()))
+              .map(one -> new Holder(bytes, name(one) + " of topic " + row.name()))
+              .orElse(new Holder(0, ""));
+    };
   }
 
   private Holder of(BrokerTopic topic, long bytes) {

@@ -1,7 +1,6 @@
 package io.blipmq.core.registry.recovery;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.StartPosition;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.port.LogNeeds;
@@ -19,9 +18,9 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.IdDeduplication;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ProducerDeduplication;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.schedule.Scheduler;
 import io.blipmq.core.topic.table.Tables;
@@ -93,6 +92,9 @@ public final class Recovery implements MessageLog.Reader {
   public void read(LogRecord record, long bytes) {
     records++;
     endsWithEpochs = false;
+    if (isKnownToRow(record)) {
+      return;
+    }
     switch (record) {
       case LogRecord.Publish error when error.topic() == LogRecord.Publish.ERRORS ->
           subscriptions
@@ -114,10 +116,7 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.SubscriptionOpened opened -> open(opened);
       case LogRecord.MessageFilterChanged changed -> subscriptions.recover(changed);
       case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
-      case LogRecord.FilterAdded added -> {
-        topics.wake(added.filter());
-        subscriptions.recover(added);
-      }
+      case LogRecord.FilterAdded added -> subscriptions.recover(added);
       case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
       case LogRecord.TablePut put when put.table().equals(OffsetFloors.TABLE) ->
           topics.floors().recover(put);
@@ -128,7 +127,7 @@ public final class Recovery implements MessageLog.Reader {
       }
       case LogRecord.TablePut put when put.table().equals(LogRecord.TablePut.SERIALS) ->
           numbering.recover(put);
-      case LogRecord.TablePut put -> tables.recover(put);
+      case LogRecord.TablePut put -> put(put);
       case LogRecord.TableRemoved removed -> {
         tables.recover(removed);
         scheduler.recover(removed);
@@ -159,6 +158,28 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.DedupIds ids -> dedup.recover(ids);
     }
     findMemory();
+  }
+
+  /** A follower reads every checkpoint, and its resting topics do not wake for that. */
+  private boolean isKnownToRow(LogRecord record) {
+    int topic =
+        switch (record) {
+          case LogRecord.PartitionState state -> state.topic();
+          case LogRecord.History history -> history.topic();
+          case LogRecord.TopicPurged purged -> purged.topic();
+          default -> 0;
+        };
+    return topic != 0 && topics.entry(topic) instanceof TopicRow row && row.knows(record);
+  }
+
+  /** A topic with a retained value stays awake, because each new subscriber needs it. */
+  private void put(LogRecord.TablePut put) {
+    tables.recover(put);
+    if (put.table().equals(Tables.RETAINED)
+        && !services.budget().state().isShort()
+        && topics.entry(put.key()) instanceof TopicRow row) {
+      var ignored = topics.byId(row.id());
+    }
   }
 
   /**
@@ -207,6 +228,7 @@ public final class Recovery implements MessageLog.Reader {
   /** Ends recovery, after the last record. */
   public void finish() {
     finished = true;
+    topics.expiry().finishRecovery();
     numbering.retireOffsets(orphanEnd);
     for (BrokerTopic topic : topics.all()) {
       topic.partitions().forEach(partition -> partition.arrivals().refresh());
@@ -292,11 +314,13 @@ public final class Recovery implements MessageLog.Reader {
   private void settle(LogRecord.Settle settle) {
 
     Optional<Subscription> subscription = subscriptions.byId(settle.subscription());
-    Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
+
     if (subscription.isEmpty()) {
       numbering.subscriptions().avoid(settle.subscription());
-    } else if (partition.isPresent()) {
-      subscription.get().journal().recover(partition.get(), settle);
+    } else if (!topics.rowReaders().recover(subscription.get(), settle)) {
+      topics
+          .partition(settle.topic(), settle.partition())
+          .ifPresent(partition -> subscription.get().journal().recover(partition, settle));
     }
   }
 
@@ -304,6 +328,9 @@ public final class Recovery implements MessageLog.Reader {
     Subscription group = subscriptions.byId(rows.subscription()).orElse(null);
     if (group != null) {
       group.journal().recoverErrors(rows.nextError());
+      if (topics.rowReaders().recover(group, rows)) {
+        return;
+      }
       topics
           .partition(rows.topic(), rows.partition())
           .ifPresent(one -> group.journal().recover(one, rows));
@@ -325,7 +352,7 @@ public final class Recovery implements MessageLog.Reader {
         .byId(opened.subscription())
         .filter(known -> known.serial() != opened.serial())
         .ifPresent(this::close);
-    topics.wake(opened.pattern());
+
     subscriptions.recover(opened, settings);
   }
 
@@ -345,7 +372,7 @@ public final class Recovery implements MessageLog.Reader {
     topics.expiry().makeRoom();
     BrokerTopic topic = topics.recover(created);
     for (Subscription subscription : subscriptions.reading(topic.name())) {
-      subscription.addTopic(topic, new StartPosition.Earliest());
+      subscription.addNewTopic(topic);
     }
   }
 

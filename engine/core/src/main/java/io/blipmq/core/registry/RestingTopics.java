@@ -1,0 +1,253 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.internal.Plural;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.RestingCursor;
+import io.blipmq.core.delivery.RestingCursor.Urgency;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.port.Blocking;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.PartitionReader;
+import io.blipmq.core.topic.RowPosition;
+import io.blipmq.core.topic.TopicRow;
+import io.blipmq.core.topic.table.Tables;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts topics to rest as rows, and wakes them; {@link TopicExpiry} decides when. Guarded by the
+ * registry lock, unless a method says otherwise.
+ *
+ * <p>A topic first stops accepting messages. Then each of its groups and persistent sessions
+ * replaces its cursor with a position, under its own lock. If a consumer has come in between, all
+ * is undone. A publisher that has found the topic closed waits for the registry lock, and then
+ * publishes to the topic of that name, which wakes it. Other subscribers have finished the topic,
+ * and keep nothing: when it wakes, they continue at its end.
+ */
+public final class RestingTopics {
+  /** The rare paths, for simulations. */
+  public enum Path {
+    TOPIC_RESTED,
+    RESTED_WITH_BACKLOG,
+    RESTED_IN_REPLAY,
+    WOKE_FOR_CONSUMER,
+    WOKE_FOR_OTHERS,
+    POSITION_ADDED_TO_ROW,
+    SOUGHT_IN_ROW,
+    EXPIRED_IN_ROW,
+    REPLAYED_INTO_ROW
+  }
+
+  private final Registry registry;
+  private final TopicRegistry topics;
+  private final EngineServices services;
+
+  /** By name, how many callers need a topic to stay awake. */
+  private final Map<String, Integer> held = new ConcurrentHashMap<>();
+
+  /** How many topics are between their two forms. */
+  private int changing;
+
+  RestingTopics(Registry registry, TopicRegistry topics) {
+    this.registry = registry;
+    this.topics = topics;
+    this.services = registry.services();
+  }
+
+  /** Runs an action while a topic, if it exists, is awake. Any thread. */
+  public <T> T holding(String name, Supplier<T> action) {
+    held.merge(name, 1, Integer::sum);
+    try {
+      // A topic is closed before it looks for holders, so one of the two sides notices the other.
+      BrokerTopic topic = topics.find(name);
+      if (topic != null && topic.partitions().getFirst().isClosed()) {
+        registry.locked(() -> topics.find(name) != null);
+      }
+      return action.get();
+    } finally {
+      held.merge(name, -1, (count, less) -> count + less == 0 ? null : count + less);
+    }
+  }
+
+  /**
+   * Returns whether a topic is between its forms. Releasing a subscription's lock can then create a
+   * dead-letter topic, which must not make room by changing other topics.
+   */
+  boolean isChanging() {
+    return changing > 0;
+  }
+
+  private <T> T change(Supplier<T> action) {
+    changing++;
+    try {
+      return action.get();
+    } finally {
+      changing--;
+    }
+  }
+
+  /** Returns whether a topic is of a kind that can rest once nobody works on it. */
+  boolean suits(BrokerTopic topic, Urgency urgency) {
+    String name = topic.name();
+    // A row would forget the deletion that publishes have to check.
+    if (!services.journaled()
+        || topic.deleted()
+        || topic.origin() != LogRecord.TopicOrigin.IMPLICIT
+        || name.startsWith("$")
+        || topic.expectedDeletion() != null) {
+      return false;
+    }
+    boolean retains = registry.tables().table(Tables.RETAINED).get(name) != null;
+    if (urgency == Urgency.SHORT) {
+      return !retains || registry.expiry().isRecovering();
+    }
+    return !retains
+        && topic.partitions().getFirst().droppable() == 0
+        && !topic.isHeld()
+        && !services.observers().isObserved(name)
+        && !topic.takeLookup();
+  }
+
+  /**
+   * Replaces a topic that {@link #suits} with a row, unless it is in use; returns whether it has.
+   */
+  boolean rest(BrokerTopic topic, Urgency urgency) {
+    return change(() -> restIfIdle(topic, urgency));
+  }
+
+  private boolean restIfIdle(BrokerTopic topic, Urgency urgency) {
+    Partition partition = topic.partitions().getFirst();
+    long end = partition.visible();
+    if (registry.isShuttingDown() || !registry.subscriptions().of(topic.name()).isEmpty()) {
+      return false;
+    }
+    List<PartitionReader> readers =
+        partition.readersToKeep(
+            one -> one instanceof Cursor cursor && cursor.subscription().named());
+    if (readers == null || readers.size() > TopicRow.MAX_POSITIONS) {
+      return false;
+    }
+    if (!readers.isEmpty()) {
+      // A checkpoint of the row names all its offsets, so the groups must record theirs.
+      partition.unloggedTail().close();
+    }
+    List<RestingCursor> cursors =
+        readers.stream().map(one -> new RestingCursor((Cursor) one)).toList();
+    TopicRow row =
+        cursors.stream().allMatch(one -> isReady(one, urgency)) ? partition.recovery().row() : null;
+    if (row == null || row.endOffset() != end) {
+      return false;
+    }
+    boolean awaited = cursors.stream().anyMatch(one -> one.cursor().position() < end);
+    // An empty topic is about to get its first message, or to be deleted.
+    if ((!awaited && row.first() >= end) || !partition.close(end)) {
+      return false;
+    }
+    List<RowPosition> positions = takePositions(topic, row, cursors, urgency);
+    if (positions == null) {
+      partition.reopen();
+      return false;
+    }
+    topics.rest(topic, row.with(positions));
+    Blocking.reached(
+        registry.expiry().isRecovering()
+            ? Path.RESTED_IN_REPLAY
+            : awaited ? Path.RESTED_WITH_BACKLOG : Path.TOPIC_RESTED);
+    return true;
+  }
+
+  private boolean isReady(RestingCursor resting, Urgency urgency) {
+    Subscription reader = resting.cursor().subscription();
+    return registry.subscriptions().byId(reader.id()).filter(reader::equals).isPresent()
+        && resting.isReady(urgency);
+  }
+
+  /**
+   * Returns null, and leaves every subscription with a cursor, if the topic is needed after all.
+   */
+  private @Nullable List<RowPosition> takePositions(
+      BrokerTopic topic, TopicRow row, List<RestingCursor> cursors, Urgency urgency) {
+    if (held.containsKey(topic.name())) {
+      return null;
+    }
+    List<RowPosition> positions = new ArrayList<>(cursors.size());
+    for (RestingCursor cursor : cursors) {
+      RowPosition position = cursor.rest(row, urgency);
+      if (position == null) {
+        for (int i = 0; i < positions.size(); i++) {
+          Cursor ended = cursors.get(i).cursor();
+          RestingCursor.wake(ended.subscription(), ended.partition(), row, positions.get(i), false);
+          ended.partition().unfollow(ended);
+        }
+        return null;
+      }
+      positions.add(position);
+    }
+    return positions;
+  }
+
+  /**
+   * Replaces a row with its topic.
+   *
+   * @param recaller the subscription whose consumers want it, if any
+   * @param briefly whether it is likely to rest again as soon as that work is done
+   */
+  BrokerTopic wake(TopicRow row, @Nullable Subscription recaller, boolean briefly) {
+    // A subscription that has ended gets no cursor, so the last checkpoint would lack its position.
+    registry.refuseIfClosed();
+    return change(() -> restore(row, recaller, briefly));
+  }
+
+  private BrokerTopic restore(TopicRow row, @Nullable Subscription recaller, boolean briefly) {
+    BrokerTopic topic = topics.topicOf(row);
+    Partition partition = topic.partitions().getFirst();
+    for (RowPosition position : row.positions()) {
+      Subscription reader = registry.subscriptions().byId(position.subscription()).orElseThrow();
+      RestingCursor.wake(reader, partition, row, position, reader.equals(recaller));
+    }
+    topics.woke(topic, row, briefly);
+    Blocking.reached(recaller == null ? Path.WOKE_FOR_OTHERS : Path.WOKE_FOR_CONSUMER);
+    return topic;
+  }
+
+  /**
+   * Wakes the topics of a name or pattern, for a subscriber without a group that reads their past.
+   *
+   * @param fromArrival topics whose messages all have lower numbers go on resting
+   * @throws BlipException.QueueFull if there is no memory for all of them
+   */
+  public void wake(String pattern, long fromArrival) {
+    RowTable rows = topics.rows();
+    if (rows.size() == 0 || rows.lastArrival() < fromArrival) {
+      return;
+    }
+    int[] ids =
+        Arrays.stream(rows.matching(pattern))
+            .filter(id -> fromArrival == 0 || row(id).lastArrival() >= fromArrival)
+            .toArray();
+    if (ids.length > 0) {
+      services
+          .budget()
+          .state()
+          .check(
+              ids.length * TopicRegistry.PARTITION_BYTES,
+              "the " + Plural.plain(ids.length, "resting topic") + " of " + pattern);
+    }
+    for (int id : ids) {
+      wake(row(id), null, false);
+    }
+  }
+
+  private TopicRow row(int id) {
+    return Objects.requireNonNull(topics.rows().get(id));
+  }
+}
