@@ -428,12 +428,15 @@ public final class Administration
   /** Lazily returns the wanted topics with a prefix and their groups, sorted by name. */
   public Stream<TopicStats> groupsByTopic(String prefix, Predicate<String> wanted) {
     caller.checkWatch();
-    return new TopicListing(registry)
+    var listing = new TopicListing(registry);
+    return listing
         .entries(prefix, "")
-        .filter(entry -> entry instanceof BrokerTopic && wanted.test(entry.name()))
-        .map(topic ->
-            TopicListing.stats(
-                (BrokerTopic) topic, registry.subscriptions().readingWithCursors(topic.name())));
+        .filter(entry -> wanted.test(entry.name()))
+        .map(entry ->
+            entry instanceof BrokerTopic topic
+                ? TopicListing.stats(
+                    topic, registry.subscriptions().readingWithCursors(topic.name()))
+                : listing.stats(entry));
   }
 
   /** Needs only the permission to subscribe, because a consumer can change the same settings. */
@@ -499,7 +502,7 @@ public final class Administration
         group,
         found ->
             registry.locked(() -> {
-              PlannedPositions.seek(found, positions);
+              PlannedPositions.seek(registry.topics(), found, positions);
               return found;
             }),
         Map.of("group", group, "positions", positions));
@@ -519,7 +522,7 @@ public final class Administration
   public SeekPlan previewSeek(String topicOrPattern, String group, StartPosition to) {
     caller.checkGroup(topicOrPattern, group);
     LogThread.checkMayWait();
-    return Previews.seek(group(topicOrPattern, group), to);
+    return Previews.seek(registry.topics(), group(topicOrPattern, group), to);
   }
 
   private Subscription group(String pattern, String group) {

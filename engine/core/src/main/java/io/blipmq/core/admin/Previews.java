@@ -9,6 +9,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.delivery.SeekPreview;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
@@ -49,22 +50,36 @@ final class Previews {
   }
 
   /** Works out the effect of a seek. May read the log. */
-  static SeekPlan seek(Subscription subscription, StartPosition to) {
-    long again = 0;
-    long skipped = 0;
+  static SeekPlan seek(TopicRegistry topics, Subscription subscription, StartPosition to) {
+    List<SeekPreview> previews = new ArrayList<>();
     List<Optional<Instant>> from = new ArrayList<>();
-    List<Long> positions = new ArrayList<>();
-    List<Partition> partitions = subscription.positions().partitions();
-    for (Partition partition : partitions) {
-      SeekPreview preview =
-          subscription.positions().preview(partition, offset(subscription, partition, to));
-      again += preview.again();
-      skipped += preview.skipped();
-      from.add(firstCreated(partition, preview.to()));
-      positions.add(preview.to());
+    var planned = new PlannedPositions();
+    for (String name : subscription.positions().topics()) {
+      topics
+          .resting()
+          .holding(
+              name,
+              () -> {
+                for (Partition partition :
+                    topics.awake(name).map(BrokerTopic::partitions).orElse(List.of())) {
+                  SeekPreview preview =
+                      subscription
+                          .positions()
+                          .preview(partition, offset(subscription, partition, to));
+                  previews.add(preview);
+                  if (partition.index() == 0) {
+                    planned.add(partition.topic());
+                  }
+                  from.add(firstCreated(partition, preview.to()));
+                }
+                return name;
+              });
     }
     return SeekPlan.of(
-        again, skipped, from, PlannedPositions.of(subscription, partitions, positions));
+        previews.stream().mapToLong(SeekPreview::again).sum(),
+        previews.stream().mapToLong(SeekPreview::skipped).sum(),
+        from,
+        planned.of(subscription, previews.stream().map(SeekPreview::to).toList()));
   }
 
   private static long offset(Subscription group, Partition partition, StartPosition to) {

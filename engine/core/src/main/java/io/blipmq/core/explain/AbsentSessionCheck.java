@@ -95,6 +95,13 @@ record AbsentSessionCheck(EngineView engine) implements Check {
         }
       }
     }
+    var report = new SubscriptionReport(session);
+    byTopic
+        .values()
+        .forEach(pins ->
+            pins.stream()
+                .filter(pin -> !segments.containsKey(pin.segment()) && report.pinsAtRest(pin))
+                .forEach(pin -> segments.put(pin.segment(), pin.bytes())));
     return segments.values().stream().mapToLong(Long::longValue).sum();
   }
 
