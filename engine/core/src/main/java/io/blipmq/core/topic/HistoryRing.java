@@ -43,6 +43,9 @@ public final class HistoryRing {
   /** The room that is made ahead, because a publisher cannot wait for it. */
   private static final int SPARE_PAGES = 2;
 
+  /** Free pages stay if so many rounds would use them, because new ones burden the collector. */
+  private static final int KEPT_ROUNDS = 64;
+
   /** The rare paths, which the simulations must reach. */
   public enum Path {
     RECYCLED_PAGE,
@@ -272,7 +275,7 @@ public final class HistoryRing {
   }
 
   /**
-   * Gives back the pages that nobody needs, and those whose memory others need.
+   * Gives back the pages that nobody will need soon, and those whose memory others need.
    *
    * @return the bytes of the pages that were begun since the last call
    */
@@ -280,11 +283,11 @@ public final class HistoryRing {
     crowded = true;
     makeRoom();
     synchronized (this) {
-      while (start < end && ownerBefore(start + 1) == null) {
-        removeOldest();
-      }
       long begun = end - roundEnd;
       roundEnd = end;
+      while (end - start > begun * KEPT_ROUNDS && ownerBefore(start + 1) == null) {
+        removeOldest();
+      }
       return begun << pageShift;
     }
   }
