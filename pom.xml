@@ -86,7 +86,7 @@
     <jctools.version>4.0.7</jctools.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.10</logback.version>
-    <micrometer.version>1.17.4</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.21.Final</netty.version> <!-- newer ones disable epoll: see docs/decisions/protocols.md -->
     <nimbus.version>10.11.2</nimbus.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
@@ -119,9 +119,9 @@
     <testng.version>7.13.0</testng.version>
 
     <!-- Checks -->
-    <errorprone.version>2.50.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <jacoco.version>0.8.16</jacoco.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
 
     <!-- Long campaigns of property, fuzz and simulation tests: -Pcampaign -->
     <blipmq.campaign>false</blipmq.campaign>

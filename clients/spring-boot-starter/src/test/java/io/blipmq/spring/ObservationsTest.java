@@ -70,7 +70,7 @@ final class ObservationsTest {
     ObservationRegistry registry = ObservationRegistry.create();
     registry
         .observationConfig()
-        .observationHandler(new DefaultMeterObservationHandler(meters))
+        .observationHandler(DefaultMeterObservationHandler.builder(meters).build())
         .observationHandler(new Propagation());
     return application.withBean(ObservationRegistry.class, () -> registry).withBean(Billing.class);
   }

@@ -89,17 +89,16 @@ public final class SimulationClients {
       add(new SparseWorkload(world, random));
     }
     int extra = random.nextInt(6);
-    if (extra == 0) {
-      add(new ExpiringValueWorkload(world, random));
-      add(new ValueCopyWorkload(world, random));
-    } else if (extra == 1) {
-      add(new UnloggedWorkload(world, random));
-    } else if (extra == 2) {
-      add(new TrimWorkload(world, random));
-    } else if (extra == 3) {
-      add(new ExpiringBacklogWorkload(world, random));
-    } else if (extra == 4) {
-      add(new AgingWorkload(world, random, "short", SHORT_SPAN));
+    switch (extra) {
+      case 0 -> {
+        add(new ExpiringValueWorkload(world, random));
+        add(new ValueCopyWorkload(world, random));
+      }
+      case 1 -> add(new UnloggedWorkload(world, random));
+      case 2 -> add(new TrimWorkload(world, random));
+      case 3 -> add(new ExpiringBacklogWorkload(world, random));
+      case 4 -> add(new AgingWorkload(world, random, "short", SHORT_SPAN));
+      default -> {}
     }
     if (extra >= 4 && RingWorkload.reachesRing(world)) {
       add(new RingWorkload(world, random));

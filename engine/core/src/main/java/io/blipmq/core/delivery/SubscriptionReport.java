@@ -15,6 +15,7 @@ import io.blipmq.core.topic.RowPosition;
 import io.blipmq.core.topic.TopicRow;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -172,7 +173,7 @@ public record SubscriptionReport(Subscription subscription) {
       }
     }
     sums.forEach(visitor::accept);
-    return alwaysListed;
+    return Collections.unmodifiableSet(alwaysListed);
   }
 
   /** Returns whether one of its tails has a topic. */

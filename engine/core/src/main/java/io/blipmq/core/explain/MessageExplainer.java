@@ -50,7 +50,7 @@ record MessageExplainer(
     if (found.isEmpty()) {
       found.add(unread(topic, message.isPresent()));
     }
-    return found;
+    return List.copyOf(found);
   }
 
   private Finding notYet(BrokerTopic topic) {

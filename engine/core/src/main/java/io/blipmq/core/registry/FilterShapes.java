@@ -3,6 +3,7 @@ package io.blipmq.core.registry;
 import io.blipmq.api.TopicName;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -87,6 +88,6 @@ public final class FilterShapes {
         candidates.add(filter);
       }
     }
-    return candidates;
+    return Collections.unmodifiableList(candidates);
   }
 }

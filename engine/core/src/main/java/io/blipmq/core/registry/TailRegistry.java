@@ -23,6 +23,7 @@ import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -218,7 +219,7 @@ final class TailRegistry {
     }
     List<Shared> found = new ArrayList<>(1);
     shapes.candidates(topic).forEach(one -> found.addAll(byPattern.getOrDefault(one, List.of())));
-    return found;
+    return Collections.unmodifiableList(found);
   }
 
   /** Returns the tails that match a new topic. */
