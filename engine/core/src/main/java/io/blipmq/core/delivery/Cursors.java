@@ -161,6 +161,9 @@ final class Cursors {
 
   /** Returns the index of a cursor, or the complement of the index at which it would be. */
   private int indexOf(int id) {
+    if (cursors.isEmpty() || cursors.getLast().id() < id) {
+      return ~cursors.size();
+    }
     int low = 0;
     int high = cursors.size() - 1;
     while (low <= high) {

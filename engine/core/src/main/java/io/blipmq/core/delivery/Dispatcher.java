@@ -412,7 +412,7 @@ final class Dispatcher extends Timeout {
   /** Forgets a cursor that is gone. */
   void forget(Cursor cursor) {
     if (cursor.ready) {
-      ready.remove(cursor);
+      ready.removeLastOccurrence(cursor);
     }
     cursor.ready = true;
     if (merge != null) {

@@ -74,7 +74,7 @@ final class RestPolicy {
     if (young.size() > Math.max(checkAt, minYoung)) {
       boolean more = true;
       while (more && young.size() > minYoung) {
-        more = checkOldest(young.size() > crowd);
+        more = checkOldest(young.size() > tooMany / 2);
       }
       checkAt = young.size() + Math.min(YOUNG_STEP, minYoung);
     }

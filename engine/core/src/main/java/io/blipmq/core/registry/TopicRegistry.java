@@ -446,6 +446,7 @@ public final class TopicRegistry {
       remove(topic);
     }
     topic.delete();
+    services.reads().shared().forget(topic.partitions().getFirst());
     registry.expiry().rested(dated);
   }
 

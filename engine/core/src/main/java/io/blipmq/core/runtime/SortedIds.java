@@ -18,6 +18,9 @@ public final class SortedIds {
   private final List<Block> blocks = new ArrayList<>(0);
   private int size;
 
+  /** The block of the last search, which the next one is likely to need too. Only a hint. */
+  private int recent;
+
   /** A place in the order. */
   @FunctionalInterface
   public interface Place {
@@ -198,8 +201,9 @@ public final class SortedIds {
   private int blockOf(Place place) {
     int low = 0;
     int high = blocks.size() - 1;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
+    int guess = recent;
+    for (int step = 0; low < high; step++) {
+      int middle = step < 2 ? Math.clamp(guess - step, low, high - 1) : (low + high) >>> 1;
       Block block = blocks.get(middle);
       if (place.follows(block.key(block.count - 1), block.ids[block.count - 1])) {
         low = middle + 1;
@@ -207,6 +211,7 @@ public final class SortedIds {
         high = middle;
       }
     }
+    recent = low;
     return low;
   }
 }

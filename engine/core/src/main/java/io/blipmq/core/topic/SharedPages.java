@@ -188,6 +188,14 @@ public final class SharedPages extends Timeout {
     budget.take(bytes);
   }
 
+  /** Releases the pages of a partition that no cursor reads any more. */
+  public synchronized void forget(Partition partition) {
+    List<Kept> pages = kept.isEmpty() ? null : kept.remove(new Key(partition));
+    if (pages != null) {
+      pages.forEach(page -> charge(-page.bytes));
+    }
+  }
+
   /** Releases all pages, because something else needs the memory. */
   public synchronized void giveWay() {
     if (usedBytes > 0) {

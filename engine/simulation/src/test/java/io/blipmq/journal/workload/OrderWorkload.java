@@ -54,6 +54,7 @@ public final class OrderWorkload implements SimulationWorkload {
 
   private int orders;
   private int events;
+  private boolean rejectsAll;
 
   /** Whether a shortage may have cost history. */
   private boolean troubled;
@@ -79,7 +80,7 @@ public final class OrderWorkload implements SimulationWorkload {
     actions.add(1, () -> any().seek());
     actions.add(1, () -> any().startAgain());
     actions.add(1, () -> any().recordSettled());
-    actions.add(1, this::endDeadLetters);
+    actions.always(1, this::endDeadLetters);
     actions.add(1, () -> world.advance(Duration.ofSeconds(11)));
   }
 
@@ -109,6 +110,14 @@ public final class OrderWorkload implements SimulationWorkload {
   }
 
   private void endDeadLetters() {
+    publish();
+    rejectsAll = true;
+    try {
+      shipping.read(0);
+      shipping.read(3);
+    } finally {
+      rejectsAll = false;
+    }
     if (rejected.isEmpty()) {
       return;
     }
@@ -254,7 +263,9 @@ public final class OrderWorkload implements SimulationWorkload {
       SimulationTrace.say("%s gets event %d", name, event);
       world.check(!settled.contains(event), "%s gets event %d again", name, event);
       int dice =
-          equals(shipping) && stored.contains(event) ? random.nextInt(12) : Integer.MAX_VALUE;
+          equals(shipping) && stored.contains(event)
+              ? random.nextInt(rejectsAll ? 1 : 12)
+              : Integer.MAX_VALUE;
       if (!equals(shipping) && stored.contains(event)) {
         world.check(event > last, "%s gets event %d after %d", name, event, last);
         last = event;
