@@ -208,10 +208,11 @@ final class DeliveryAdmission {
     if (ofGroup() != null) {
       return ofGroup();
     }
-    if (subscription.resting.lag() > 0) {
-      return subscription.services().budget().state().hasRoomToWake() ? null : Refusal.MEMORY;
-    }
     Refusal found = subscription.suspects.isEmpty() ? Refusal.EMPTY : Refusal.SUSPECT;
+    if (subscription.resting.lag() > 0) {
+      boolean wakes = subscription.services().budget().state().hasRoomToWake();
+      found = wakes ? Refusal.JOURNAL : Refusal.MEMORY;
+    }
     for (TailMember member : subscription.members()) {
       if (member.memberships.turn.isWaiting()) {
         // Its cursors wait too, because messages keep their order.
