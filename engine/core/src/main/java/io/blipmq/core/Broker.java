@@ -59,6 +59,7 @@ import io.blipmq.core.topic.Reclaimer;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicObservers;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.TrafficCounters;
 import io.blipmq.core.topic.UnwrittenResults;
 import io.blipmq.core.topic.schedule.Scheduler;
@@ -425,6 +426,11 @@ public final class Broker implements AutoCloseable {
   /** Whether there is a topic of that name. */
   public boolean hasTopic(String name) {
     return topics.entry(name) != null;
+  }
+
+  /** Returns the row of a topic if it rests; wakes nothing. */
+  public Optional<TopicRow> findResting(String name) {
+    return topics.entry(name) instanceof TopicRow row ? Optional.of(row) : Optional.empty();
   }
 
   /** Returns the topic of that name; creates none. */

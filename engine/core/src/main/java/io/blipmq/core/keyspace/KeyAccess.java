@@ -5,6 +5,7 @@ import io.blipmq.core.admin.Caller;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.TopicRow;
 
 /** A key of any type, for a caller that may publish to it or read it. Any thread. */
 public final class KeyAccess {
@@ -36,6 +37,11 @@ public final class KeyAccess {
   public Type type() {
     if (keys.lists().holds(key)) {
       return Type.LIST;
+    }
+    // SCAN asks for every key, and must not wake all topics.
+    TopicRow row = keys.broker.findResting(key).orElse(null);
+    if (row != null) {
+      return row.first() < row.endOffset() ? Type.STREAM : Type.NONE;
     }
     if (keys.streams().holds(key)) {
       return Type.STREAM;
