@@ -57,22 +57,18 @@ final class Previews {
     for (String name : subscription.positions().topics()) {
       topics
           .resting()
-          .holding(
+          .visit(
               name,
-              () -> {
-                for (Partition partition :
-                    topics.awake(name).map(BrokerTopic::partitions).orElse(List.of())) {
+              topic -> {
+                planned.add(topic);
+                for (Partition partition : topic.partitions()) {
                   SeekPreview preview =
                       subscription
                           .positions()
                           .preview(partition, offset(subscription, partition, to));
                   previews.add(preview);
-                  if (partition.index() == 0) {
-                    planned.add(partition.topic());
-                  }
                   from.add(firstCreated(partition, preview.to()));
                 }
-                return name;
               });
     }
     return SeekPlan.of(

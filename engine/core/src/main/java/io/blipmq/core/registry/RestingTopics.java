@@ -19,7 +19,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -68,13 +70,34 @@ public final class RestingTopics {
     held.merge(name, 1, Integer::sum);
     try {
       // A topic is closed before it looks for holders, so one of the two sides notices the other.
-      BrokerTopic topic = topics.find(name);
+      BrokerTopic topic = topics.findToPublish(name);
       if (topic != null && topic.partitions().getFirst().isClosed()) {
-        registry.locked(() -> topics.find(name) != null);
+        registry.locked(() -> topics.findToPublish(name) != null);
       }
       return action.get();
     } finally {
       held.merge(name, -1, (count, less) -> count + less == 0 ? null : count + less);
+    }
+  }
+
+  /**
+   * Like {@link #holding}, for a caller that inspects many topics. One that rested rests again at
+   * once; otherwise they would fill the memory, and topics with history would be deleted for them.
+   */
+  public void visit(String name, Consumer<BrokerTopic> action) {
+    boolean rested = topics.entry(name) instanceof TopicRow;
+    Optional<BrokerTopic> visited =
+        holding(
+            name,
+            () -> {
+              Optional<BrokerTopic> topic = topics.awake(name);
+              topic.ifPresent(action);
+              return topic;
+            });
+    if (rested) {
+      // It does not stay for the check of its first unread message, which may be far from its turn.
+      visited.ifPresent(topic ->
+          registry.locked(() -> suits(topic, Urgency.CROWDED) && rest(topic, Urgency.SHORT)));
     }
   }
 
@@ -239,12 +262,17 @@ public final class RestingTopics {
           .budget()
           .state()
           .check(
-              ids.length * TopicRegistry.PARTITION_BYTES,
+              Arrays.stream(ids).mapToLong(id -> bytesToWake(row(id))).sum(),
               "the " + Plural.plain(ids.length, "resting topic") + " of " + pattern);
     }
     for (int id : ids) {
       wake(row(id), null, false);
     }
+  }
+
+  /** Returns the memory that a row takes as a topic with its cursors. */
+  static long bytesToWake(TopicRow row) {
+    return TopicRegistry.PARTITION_BYTES + row.positions().size() * Subscription.CURSOR_BYTES;
   }
 
   private TopicRow row(int id) {

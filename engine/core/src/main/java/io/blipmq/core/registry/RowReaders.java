@@ -8,6 +8,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.RowPosition;
 import io.blipmq.core.topic.TopicRow;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -33,7 +34,15 @@ public final class RowReaders implements RestingPositions.Rows {
 
   /** Returns the memory that a new named reader of a pattern takes in the rows. */
   long bytesToFollow(String pattern) {
-    return POSITION_BYTES * topics.rows().matching(pattern).length;
+    return Arrays.stream(topics.rows().matching(pattern))
+        .mapToObj(id -> Objects.requireNonNull(row(id)))
+        .mapToLong(row -> isFull(row) ? RestingTopics.bytesToWake(row) : POSITION_BYTES)
+        .sum();
+  }
+
+  /** Whether a row has to wake for another reader. */
+  private static boolean isFull(TopicRow row) {
+    return row.positions().size() >= TopicRow.MAX_POSITIONS;
   }
 
   /** Gives a named subscription a position in each matching row that has none for it. */
@@ -47,7 +56,7 @@ public final class RowReaders implements RestingPositions.Rows {
       if (row.position(reader.id()) != null) {
         continue;
       }
-      if (row.positions().size() < TopicRow.MAX_POSITIONS) {
+      if (!isFull(row)) {
         Blocking.reached(RestingTopics.Path.POSITION_ADDED_TO_ROW);
         change(row, reader, RowPosition.starting(reader.id(), row, from, replaying), !replaying);
       } else {
