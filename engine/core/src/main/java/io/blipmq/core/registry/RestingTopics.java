@@ -172,7 +172,10 @@ public final class RestingTopics {
     }
     boolean awaited = cursors.stream().anyMatch(one -> one.cursor().position() < end);
     // An empty topic is about to get its first message, or to be deleted.
-    if ((!awaited && row.first() >= end) || !partition.close(end)) {
+    // But a replay learns of a checkpoint's groups only after all its topics.
+    boolean mayBeAwaited =
+        awaited || (registry.expiry().isRecovering() && topic.messagesEver() > 0);
+    if ((!mayBeAwaited && row.first() >= end) || !partition.close(end)) {
       return false;
     }
     List<RowPosition> positions = takePositions(topic, row, cursors, urgency);

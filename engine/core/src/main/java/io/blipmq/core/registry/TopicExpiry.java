@@ -427,7 +427,7 @@ public final class TopicExpiry {
     TopicContents contents = partition.contents();
     boolean gone =
         switch (contents) {
-          case NOTHING -> retire(topic, end);
+          case NOTHING -> retire(topic, end) || (sooner && recovering && rest(topic));
           case HISTORY ->
               ((sooner || (ageMillis > 0 && idleMillis >= ageMillis)) && retire(topic, end))
                   || (sooner && recovering && rest(topic));

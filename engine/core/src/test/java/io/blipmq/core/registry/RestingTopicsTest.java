@@ -31,7 +31,7 @@ class RestingTopicsTest {
   private static final int ORDERS = 3_000;
   private static final int FEW_AWAKE = 400;
 
-  private final BrokerConfig config = BrokerConfig.defaults(4 << 20);
+  private BrokerConfig config = BrokerConfig.defaults(4 << 20);
   private final ManualTime time = new ManualTime(1);
   private MemoryLog log = new MemoryLog();
   private Engine engine = Engine.on(config, log, time);
@@ -48,6 +48,25 @@ class RestingTopicsTest {
 
   private Message.Builder message(int number) {
     return Message.builder("" + number).createdMillis(time.wall().toEpochMilli());
+  }
+
+  private void keepHistoryForAMinute() {
+    config =
+        new BrokerConfig(
+            config.subscriptions(),
+            config.historyMessages(),
+            Duration.ofMinutes(1),
+            config.maxDeadLetters(),
+            config.defaultTtl(),
+            config.dedupWindow(),
+            config.maxMessageBytes(),
+            config.memoryLimitBytes(),
+            config.createTopics());
+    restart(false);
+  }
+
+  private void passSeconds(int seconds) {
+    IntStream.range(0, seconds).forEach(i -> engine.advance(Duration.ofSeconds(1)));
   }
 
   private void restart(boolean checkpoint) {
@@ -205,5 +224,21 @@ class RestingTopicsTest {
 
     IntStream.range(0, 130).forEach(i -> engine.advance(Duration.ofSeconds(1)));
     assertThat(engine.broker.stats().topics()).isZero();
+  }
+
+  @Test
+  void aBacklogThatHasOutlivedItsHistoryRestsDuringARestart() {
+    keepHistoryForAMinute();
+    group("shipping").close();
+    publish(0, 1_000);
+    passSeconds(80);
+    assertThat(engine.topics().entry("orders/500"))
+        .isInstanceOfSatisfying(TopicRow.class, row -> assertThat(row.first()).isEqualTo(1));
+
+    restart(true);
+
+    assertThat(awake()).isLessThan(FEW_AWAKE);
+    assertThat(totals("shipping").lag()).isEqualTo(1_000);
+    assertThat(drain(group("shipping"), 100)).hasSize(100).doesNotHaveDuplicates();
   }
 }
