@@ -13,6 +13,7 @@ import io.blipmq.core.ManualTime;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.SubscriptionTotals;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.TopicRow;
 import java.time.Duration;
@@ -240,5 +241,23 @@ class RestingTopicsTest {
     assertThat(awake()).isLessThan(FEW_AWAKE);
     assertThat(totals("shipping").lag()).isEqualTo(1_000);
     assertThat(drain(group("shipping"), 100)).hasSize(100).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aTopicWhoseDeletionWasDamagedGivesWayToTheNextOneOfItsName() {
+    keepHistoryForAMinute();
+    publish(0, 400);
+    engine.broker.admin().delete("orders/200");
+    passSeconds(30);
+    publish(200, 201);
+    publish(400, 600);
+    List<LogRecord> left =
+        log.records().stream().filter(one -> !(one instanceof LogRecord.TopicDeleted)).toList();
+
+    engine = Engine.on(config, new MemoryLog(left), time);
+    passSeconds(40);
+
+    assertThat(engine.broker.topics("orders/200", "", 10)).hasSize(1);
+    assertThat(drain(group("shipping"), ORDERS)).containsOnlyOnce(200);
   }
 }

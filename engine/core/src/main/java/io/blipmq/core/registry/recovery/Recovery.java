@@ -369,6 +369,11 @@ public final class Recovery implements MessageLog.Reader {
       }
       return;
     }
+    TopicEntry namesake = topics.entry(created.name());
+    if (namesake != null) {
+      // Damage has taken the deletion of the name's last owner.
+      delete(new LogRecord.TopicDeleted(namesake.id()));
+    }
     topics.expiry().makeRoom();
     BrokerTopic topic = topics.recover(created);
     for (Subscription subscription : subscriptions.reading(topic.name())) {
