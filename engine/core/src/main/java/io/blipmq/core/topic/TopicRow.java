@@ -185,12 +185,22 @@ public record TopicRow(
       case StartPosition.Earliest ignored -> earliest;
       case StartPosition.Latest ignored -> endOffset();
       case StartPosition.Offset at -> Math.clamp(at.offset(), earliest, endOffset());
-      case StartPosition.Time at ->
-          !landmarks().isEmpty()
-                  && newestMillis() + partition.state().leadMillis() < at.time().toEpochMilli()
-              ? endOffset()
-              : earliest;
+      case StartPosition.Time at -> offsetAt(at.time().toEpochMilli(), earliest);
     };
+  }
+
+  /** Returns the last landmark before a creation time, or the end if all messages are older. */
+  private long offsetAt(long createdMillis, long earliest) {
+    List<Long> marks = landmarks();
+    for (int i = marks.size() - 3; i >= 0; i -= 3) {
+      if (marks.get(i + 2) + partition.state().leadMillis() < createdMillis) {
+        if (i == marks.size() - 3) {
+          return endOffset();
+        }
+        return marks.get(i) > first() ? marks.get(i) : earliest;
+      }
+    }
+    return earliest;
   }
 
   /** Returns what the indexes say about the message at an offset. */

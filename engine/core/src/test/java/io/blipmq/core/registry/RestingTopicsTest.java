@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
@@ -259,5 +260,25 @@ class RestingTopicsTest {
 
     assertThat(engine.broker.topics("orders/200", "", 10)).hasSize(1);
     assertThat(drain(group("shipping"), ORDERS)).containsOnlyOnce(200);
+  }
+
+  @Test
+  void aSeekToATimeSkipsTheOlderPartsOfARowEvenAfterARestart() {
+    for (int i = 0; i < FEW_AWAKE / 2; i++) {
+      engine.broker.admin().create("crowd/" + i, TopicOptions.defaults());
+    }
+    group("shipping").close();
+    for (int round = 0; round < 4; round++) {
+      engine.publish("orders/1", message(round).build()).confirmed();
+      passSeconds(20);
+    }
+    assertThat(engine.topics().entry("orders/1")).isInstanceOf(TopicRow.class);
+    var lastRound = new StartPosition.Time(time.wall().minusSeconds(30));
+    engine.broker.findGroup(ALL, "shipping").orElseThrow().positions().seek(lastRound);
+    engine.settle();
+
+    restart(false);
+
+    assertThat(drain(group("shipping"), ORDERS)).contains(3).doesNotContain(0, 1);
   }
 }
