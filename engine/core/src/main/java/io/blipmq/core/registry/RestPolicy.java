@@ -14,6 +14,9 @@ import java.util.function.Consumer;
  * created, or woken for a consumer, is <i>young</i>: it rests as soon as its work is done, so that
  * its objects are short-lived. Any other topic may be busy, and rests when it has been idle for a
  * while. If that leaves <i>too many</i> awake, those with few messages do not wait.
+ *
+ * <p>A replay compresses hours into seconds, so topics would rest and wake for each of their
+ * messages. It takes a larger crowd, and a topic that has woken stays awake until memory is short.
  */
 final class RestPolicy {
   private static final int MIN_CROWD = 2_048;
@@ -57,11 +60,14 @@ final class RestPolicy {
   }
 
   private boolean isCrowded() {
-    return registry.services().journaled() && registry.topics().all().size() > crowd;
+    long most = registry.expiry().isRecovering() ? 2L * tooMany : crowd;
+    return registry.services().journaled() && registry.topics().all().size() > most;
   }
 
   boolean areTooManyAwake() {
-    return isCrowded() && registry.topics().all().size() > tooMany;
+    return isCrowded()
+        && !registry.expiry().isRecovering()
+        && registry.topics().all().size() > tooMany;
   }
 
   /** Takes a new topic if it may rest soon; returns whether it has. */
