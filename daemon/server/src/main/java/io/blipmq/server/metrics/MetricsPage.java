@@ -88,7 +88,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
     incidents(out, figures.connections());
     absentSessions(out, figures.absentSessions());
     journal(out, figures.journal());
-    TopicMetrics.write(out, topics);
+    TopicMetrics.write(out, topics, figures.broker().topics());
     subscriptions(out, rows);
     deadLetters(out, figures.deadLetters());
     attempts(out, figures.attempts());

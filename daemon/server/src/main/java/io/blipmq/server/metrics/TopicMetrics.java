@@ -14,13 +14,14 @@ final class TopicMetrics {
 
   private TopicMetrics() {}
 
-  static void write(Exposition out, Ranking<TopicSummary> topics) {
+  /** The ranking lacks the resting topics, which {@code total} includes. */
+  static void write(Exposition out, Ranking<TopicSummary> topics, long total) {
     List<TopicSummary> summaries = topics.highest();
     List<TopicStats> shown = summaries.stream().map(TopicSummary::stats).toList();
     out.gauge(
         "blipmq_topics_not_shown",
         "Topics left out of the families below, which show those with most messages published.",
-        topics.leftOut());
+        Math.max(topics.leftOut(), total - shown.size()));
     out.family("blipmq_topic_published_total", Exposition.Type.COUNTER, "Messages accepted.");
     each(out, shown, "published_total", TopicStats::published);
     gauge(out, shown, "messages", "Messages kept for late subscribers.", TopicStats::depth);

@@ -313,7 +313,8 @@ final class StatusPagesTest {
     stats.topics.add(FixedStats.topic("quiet", 80));
 
     assertThat(samples())
-        .containsEntry("blipmq_topics_not_shown", 1.0)
+        // Eight of the broker's eleven topics rest.
+        .containsEntry("blipmq_topics_not_shown", 9.0)
         .containsEntry("blipmq_topic_published_total{topic=\"busy\"}", 9_000.0)
         .containsEntry("blipmq_topic_messages{topic=\"busy\"}", 10.0)
         .containsEntry("blipmq_topic_bytes{topic=\"busy\"}", 1_000.0)
