@@ -16,7 +16,8 @@ import java.util.function.Consumer;
  * while. If that leaves <i>too many</i> awake, those with few messages do not wait.
  *
  * <p>A replay compresses hours into seconds, so topics would rest and wake for each of their
- * messages. It takes a larger crowd, and a topic that has woken stays awake until memory is short.
+ * messages. It takes a larger crowd, and a topic that has woken stays awake until memory is short
+ * or the replay ends.
  */
 final class RestPolicy {
   private static final int MIN_CROWD = 2_048;
@@ -43,6 +44,7 @@ final class RestPolicy {
 
   private final Queue<BrokerTopic> young = new ArrayDeque<>();
   private int checkAt;
+  private boolean replaying = true;
 
   /** How many of the young topics were there at the last round. */
   private int lingering;
@@ -59,15 +61,17 @@ final class RestPolicy {
     this.minYoung = Math.min(environment.limit(MIN_YOUNG), crowd / 2);
   }
 
+  void endReplay() {
+    replaying = false;
+  }
+
   private boolean isCrowded() {
-    long most = registry.expiry().isRecovering() ? 2L * tooMany : crowd;
+    long most = replaying ? 2L * tooMany : crowd;
     return registry.services().journaled() && registry.topics().all().size() > most;
   }
 
   boolean areTooManyAwake() {
-    return isCrowded()
-        && !registry.expiry().isRecovering()
-        && registry.topics().all().size() > tooMany;
+    return isCrowded() && !replaying && registry.topics().all().size() > tooMany;
   }
 
   /** Takes a new topic if it may rest soon; returns whether it has. */

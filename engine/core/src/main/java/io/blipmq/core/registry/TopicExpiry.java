@@ -118,8 +118,14 @@ public final class TopicExpiry {
     retained.whenRemoved(name -> topics.awake(name).ifPresent(watched::release));
   }
 
-  /** Puts no topic to rest from now until {@link #start}. */
+  /** Puts to rest what the replay has left awake, and then no topic until {@link #start}. */
   public void finishRecovery() {
+    rests.endReplay();
+    // The first check of a topic after a message only notes its end.
+    int turns = 2 * registry.locked(watched::queuedCount);
+    for (int i = 0; i < turns && registry.locked(rests::areTooManyAwake); i++) {
+      registry.locked(() -> turn(Urgency.NONE));
+    }
     finishing = true;
   }
 
@@ -129,6 +135,7 @@ public final class TopicExpiry {
 
   /** Called when the log has been replayed. */
   public void start() {
+    rests.endReplay();
     finishing = false;
     recovering = false;
     boolean liveIds = registry.dedup().stats().ids() > 0;

@@ -136,8 +136,6 @@ class RestingTopicsTest {
       engine.publish("orders/" + i * 7 % 1_000, message(i).build()).confirmed();
     }
     restart(checkpoint);
-    // The topics that have woken during the replay rest in the first rounds.
-    passSeconds(2);
 
     assertThat(drain(engine.setReader("device"), ORDERS + 1)).isEqualTo(numbers(0, ORDERS));
   }
