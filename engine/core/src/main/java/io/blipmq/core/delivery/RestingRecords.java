@@ -53,7 +53,7 @@ final class RestingRecords implements SettlementRecorder.Resting {
       writing.add(topic);
       append(subscription.resting.rows.row(topic), records::add);
     }
-    return records;
+    return List.copyOf(records);
   }
 
   @Override

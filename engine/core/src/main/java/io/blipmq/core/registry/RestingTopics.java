@@ -249,7 +249,7 @@ public final class RestingTopics {
    * Wakes the topics of a name or pattern, for a subscriber without a group that reads their past.
    *
    * @param fromArrival topics whose messages all have lower numbers go on resting
-   * @throws BlipException.QueueFull if there is no memory for all of them
+   * @throws io.blipmq.api.BlipException.QueueFull if there is no memory for all of them
    */
   public void wake(String pattern, long fromArrival) {
     RowTable rows = topics.rows();
