@@ -155,6 +155,7 @@ public final class Broker implements AutoCloseable {
             new EngineView(
                 topics.all(),
                 topics::count,
+                topics::countWithIds,
                 subscriptions.all(),
                 topics::require,
                 topics::awake,

@@ -17,6 +17,7 @@ import java.util.function.Supplier;
  *
  * @param topics the current topics, except resting ones
  * @param topicCount the number of topics, including resting ones
+ * @param topicsWithIds how many of those have deduplication ids
  * @param subscriptions the current subscriptions
  * @param topic returns a topic by its name; throws if there is none
  * @param awake returns a topic by its name, unless it rests
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
 public record EngineView(
     Collection<BrokerTopic> topics,
     IntSupplier topicCount,
+    IntSupplier topicsWithIds,
     Collection<Subscription> subscriptions,
     Function<String, BrokerTopic> topic,
     Function<String, Optional<BrokerTopic>> awake,

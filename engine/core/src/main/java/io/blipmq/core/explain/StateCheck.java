@@ -1,7 +1,6 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.StateBudget;
 import java.util.function.Consumer;
 
@@ -32,7 +31,7 @@ record StateCheck(EngineView engine) {
   private Finding finding(String code, Severity severity, String title, StateBudget budget) {
     String why = why(budget);
     String remedy = REMEDY;
-    long withIds = engine.topics().stream().filter(BrokerTopic::hasLiveDedupIds).count();
+    long withIds = engine.topicsWithIds().getAsInt();
     if (withIds > engine.topicCount().getAsInt() / 10) {
       why += " Deduplication ids keep " + Amounts.count(withIds, "topic") + ".";
       remedy += " To free topics with deduplication ids sooner, lower delivery.dedup_window_ms.";

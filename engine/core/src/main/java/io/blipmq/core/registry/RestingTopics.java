@@ -135,7 +135,7 @@ public final class RestingTopics {
     }
     return !retains
         && topic.partitions().getFirst().droppable() == 0
-        && !topic.isHeld()
+        && !topic.mustStayAwake()
         && !services.observers().isObserved(name)
         && !topic.takeLookup();
   }
@@ -171,11 +171,13 @@ public final class RestingTopics {
       return false;
     }
     boolean awaited = cursors.stream().anyMatch(one -> one.cursor().position() < end);
-    // An empty topic is about to get its first message, or to be deleted.
+    // An empty topic is about to get its first message, or to be deleted, unless its ids keep it.
     // But a replay learns of a checkpoint's groups only after all its topics.
-    boolean mayBeAwaited =
-        awaited || (registry.expiry().isRecovering() && topic.messagesEver() > 0);
-    if ((!mayBeAwaited && row.first() >= end) || !partition.close(end)) {
+    boolean stays =
+        awaited
+            || topic.hasLiveDedupIds()
+            || (registry.expiry().isRecovering() && topic.messagesEver() > 0);
+    if ((!stays && row.first() >= end) || !partition.closeToRest(end)) {
       return false;
     }
     List<RowPosition> positions = takePositions(topic, row, cursors, urgency);
@@ -183,7 +185,8 @@ public final class RestingTopics {
       partition.reopen();
       return false;
     }
-    topics.rest(topic, row.with(positions));
+    // A duplicate may have come since the row was made.
+    topics.rest(topic, row.with(positions).withDedupMillis(topic.liveDedupMillis()));
     Blocking.reached(
         registry.expiry().isRecovering()
             ? Path.RESTED_IN_REPLAY

@@ -11,6 +11,7 @@ import io.blipmq.core.topic.TopicRow;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Ends the history of resting topics, and deletes those that nobody waits for. Guarded by the
@@ -47,6 +48,8 @@ final class RowExpiry {
   /** By topic, the offset before which the log has asked to evict messages. */
   private final Map<Integer, Long> evictions = new ConcurrentHashMap<>();
 
+  private final AtomicInteger withIds = new AtomicInteger();
+
   RowExpiry(Registry registry, TopicRegistry topics) {
     this.registry = registry;
     this.topics = topics;
@@ -57,6 +60,9 @@ final class RowExpiry {
   /** Indexes a row, and returns it with its due time. */
   TopicRow add(TopicRow row) {
     TopicRow dated = row.dueAt(dueMillis(row));
+    if (row.dedupMillis() != 0) {
+      withIds.incrementAndGet();
+    }
     if (dated.dueMillis() != NEVER) {
       due.add(dated.dueMillis(), row.id());
     }
@@ -72,13 +78,21 @@ final class RowExpiry {
 
   void remove(TopicRow row) {
     due.remove(row.dueMillis(), row.id());
+    if (row.dedupMillis() != 0) {
+      withIds.decrementAndGet();
+    }
     if (!row.isAwaited()) {
       (row.isUnread() ? unread : finished).remove(row.newestMillis(), row.id());
     }
   }
 
+  /** Counts the rows that have deduplication ids. Any thread. */
+  int withIds() {
+    return withIds.get();
+  }
+
   private boolean mayGo(TopicRow row) {
-    return !row.isAwaited() && !registry.expiry().mustStay(row.name());
+    return !row.isAwaited() && row.dedupMillis() == 0 && !registry.expiry().mustStay(row.name());
   }
 
   private long dueMillis(TopicRow row) {
@@ -104,7 +118,9 @@ final class RowExpiry {
         soonest = Math.min(soonest, head.seen() ? head.dueNanos() / NANOS_PER_MILLI + 1 : now);
       }
     }
-    return soonest;
+    return row.dedupMillis() == 0
+        ? soonest
+        : Math.min(soonest, now + registry.dedup().liveMillis(row.dedupMillis()));
   }
 
   /** Carries out the requested evictions, and handles the rows that are due. Locks for each row. */
@@ -125,6 +141,10 @@ final class RowExpiry {
       return 0;
     }
     TopicRow row = row(due.first());
+    if (row.dedupMillis() != 0 && registry.dedup().liveMillis(row.dedupMillis()) == 0) {
+      topics.replace(row, row.withDedupMillis(0));
+      return 1;
+    }
     long expiresNanos = row.partition().expiresNanos();
     boolean expired = expiresNanos != 0 && expiresNanos <= clock.sweepNanos();
     if (expired && (row.isAwaited() || row.isUnread()) && topics.rowReaders().expire(row)) {

@@ -521,6 +521,11 @@ public final class TopicRegistry {
         });
   }
 
+  /** Counts the topics that deduplication ids keep, awake or resting. */
+  public int countWithIds() {
+    return (int) all().stream().filter(BrokerTopic::hasLiveDedupIds).count() + rowExpiry.withIds();
+  }
+
   /** Returns a partition by its topic's id and its index. */
   public Optional<Partition> partition(int topic, int index) {
     return byId(topic)

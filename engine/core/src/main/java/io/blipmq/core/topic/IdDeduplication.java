@@ -68,7 +68,13 @@ public final class IdDeduplication {
 
   /** Whether an id that was stored at that time may still be known. */
   boolean isLive(long sinceMillis) {
-    return enabled && services.millis() - sinceMillis <= windowMillis + CLAIM_MILLIS;
+    return liveMillis(sinceMillis) > 0;
+  }
+
+  /** Returns for how much longer an id from that time may be known; 0 if it is not. */
+  public long liveMillis(long sinceMillis) {
+    long ageMillis = services.millis() - sinceMillis;
+    return enabled ? Math.max(0, windowMillis + CLAIM_MILLIS + 1 - ageMillis) : 0;
   }
 
   /** Whether a publication has to go through {@link #publish}. */

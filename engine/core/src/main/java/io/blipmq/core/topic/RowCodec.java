@@ -32,6 +32,7 @@ public final class RowCodec {
         partition.restarted() ? 1 : 0,
         partition.expiresNanos());
     out.near(0, row.dueMillis());
+    out.nearOrZero(last.millis, row.dedupMillis());
     out.near(last.offset, row.firstOffset());
     out.near(last.offset, state.firstKept());
     out.near(last.millis, state.earliestMillis());
@@ -83,6 +84,7 @@ public final class RowCodec {
     boolean restarted = in.next() == 1;
     long expiresNanos = in.next();
     long dueMillis = in.near(0);
+    long dedupMillis = in.nearOrZero(last.millis);
     long firstOffset = in.near(last.offset);
     long firstKept = in.near(last.offset);
     long earliestMillis = in.near(last.millis);
@@ -103,7 +105,8 @@ public final class RowCodec {
     var positions = new RowPosition[(int) in.next()];
     Arrays.setAll(positions, index -> position(in, last));
     var partition = new PartitionRow(state, purged, removedMoment, count, restarted, expiresNanos);
-    return new TopicRow(id, lap, name, firstOffset, partition, read, List.of(positions), dueMillis);
+    return new TopicRow(
+        id, lap, name, firstOffset, partition, read, List.of(positions), dedupMillis, dueMillis);
   }
 
   private static RowPosition position(Reader in, Last last) {

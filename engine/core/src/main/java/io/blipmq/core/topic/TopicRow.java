@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param read the offsets that somebody has read, as rising pairs of from (inclusive) and to
  * @param positions one for each group and persistent session that reads the topic
+ * @param dedupMillis when it stored its last deduplication id; 0 once that has expired
  * @param dueMillis when something in it may expire, by the monotonic clock
  */
 public record TopicRow(
@@ -32,6 +33,7 @@ public record TopicRow(
     PartitionRow partition,
     List<Long> read,
     List<RowPosition> positions,
+    long dedupMillis,
     long dueMillis)
     implements TopicEntry {
 
@@ -152,17 +154,31 @@ public record TopicRow(
         partition,
         marks.toList(partition.state().firstKept()),
         all,
+        dedupMillis,
         dueMillis);
   }
 
   /** Returns the row without unread history, because all of that has expired. */
   public TopicRow expired() {
     return new TopicRow(
-        id, lap, name, firstOffset, partition, List.of(first(), endOffset()), positions, dueMillis);
+        id,
+        lap,
+        name,
+        firstOffset,
+        partition,
+        List.of(first(), endOffset()),
+        positions,
+        dedupMillis,
+        dueMillis);
   }
 
   public TopicRow dueAt(long millis) {
-    return new TopicRow(id, lap, name, firstOffset, partition, read, positions, millis);
+    return new TopicRow(
+        id, lap, name, firstOffset, partition, read, positions, dedupMillis, millis);
+  }
+
+  public TopicRow withDedupMillis(long millis) {
+    return new TopicRow(id, lap, name, firstOffset, partition, read, positions, millis, dueMillis);
   }
 
   private ReadMarks marks() {
@@ -225,7 +241,12 @@ public record TopicRow(
   /** Returns the record that recreates the topic. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
-            id, name, TopicOptions.defaults(), LogRecord.TopicOrigin.IMPLICIT, firstOffset, 0)
+            id,
+            name,
+            TopicOptions.defaults(),
+            LogRecord.TopicOrigin.IMPLICIT,
+            firstOffset,
+            dedupMillis)
         .inLap(lap);
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.ManualTime;
@@ -289,6 +290,7 @@ class FullBrokerTest {
             .orElseThrow();
 
     assertThat(full.remedy().contains("delivery.dedup_window_ms")).isEqualTo(ids);
-    assertThat(full.why().contains("Deduplication ids keep " + topics + " topics")).isEqualTo(ids);
+    assertThat(full.why().contains("Deduplication ids keep " + Plural.of(topics, "topic")))
+        .isEqualTo(ids);
   }
 }

@@ -203,6 +203,40 @@ class RestingTopicsTest {
     assertThat(got).hasSize(1_000);
   }
 
+  private int duplicatesAmongOrdersWithIds() {
+    long before = engine.broker.stats().dedup().duplicates();
+    for (int i = 0; i < ORDERS; i++) {
+      engine.publish("orders/" + i, message(i).dedupId("id").build()).confirmed();
+    }
+    return (int) (engine.broker.stats().dedup().duplicates() - before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ordersWithDeduplicationIdsRestAndKeepTheirIds(boolean checkpoint) {
+    group("billing").close();
+    assertThat(duplicatesAmongOrdersWithIds()).isZero();
+    assertThat(awake()).isLessThan(FEW_AWAKE);
+
+    restart(checkpoint);
+
+    assertThat(duplicatesAmongOrdersWithIds()).isEqualTo(ORDERS);
+    assertThat(totals("billing").lag()).isEqualTo(ORDERS);
+  }
+
+  @Test
+  void aRestingTopicIsNotDeletedBeforeItsIdsExpire() {
+    keepHistoryForAMinute();
+    duplicatesAmongOrdersWithIds();
+    assertThat(awake()).isLessThan(FEW_AWAKE);
+    passSeconds(100);
+
+    assertThat(engine.broker.stats().topics()).isEqualTo(ORDERS);
+    assertThat(duplicatesAmongOrdersWithIds()).isEqualTo(ORDERS);
+    passSeconds(200);
+    assertThat(engine.broker.stats().topics()).isZero();
+  }
+
   @Test
   void aPriorityWakesItsTopicFirst() {
     group("shipping").close();

@@ -2,6 +2,7 @@ package io.blipmq.journal.workload;
 
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.Durability;
+import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -97,6 +98,10 @@ public final class OrderWorkload implements SimulationWorkload {
       SimulationTrace.say("publish event %d to %s%s", event, topic, expires ? " with a TTL" : "");
       Message message =
           Message.builder(event + " " + topic)
+              .headers(
+                  event % 5 == 0
+                      ? Headers.empty().with(Message.DEDUP_ID, "order " + event)
+                      : Headers.empty())
               .key(random.nextBoolean() ? topic : null)
               .ttlMillis(expires ? 1 + random.nextInt(20_000) : 0)
               .createdMillis(PublisherClocks.createdMillis(world, event))
