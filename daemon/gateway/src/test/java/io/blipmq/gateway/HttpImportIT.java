@@ -59,6 +59,17 @@ final class HttpImportIT {
     assertThat(server.broker().topic("t").delayed()).isOne();
   }
 
+  /** The recovery script in the manual of 1.7.0 removes every other member of an export. */
+  @Test
+  void theTimeOfReceiptAloneMarksALineOfAnExport() {
+    String line =
+        """
+        {"topic":"t","received":"2020-01-01T00:00:00Z","encoding":"utf-8","payload":"a"}
+        """;
+    http.post("/api/v1/messages", line, "Content-Type", LINES).expect(200);
+    assertThat(server.broker().hasTopic("t")).isTrue();
+  }
+
   @Test
   void otherLinesCannotHaveTheMembersOfAnExport() {
     for (String member : List.of("\"topic\":\"other\"", "\"partition\":1", "\"retained\":true")) {

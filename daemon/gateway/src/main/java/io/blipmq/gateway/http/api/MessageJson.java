@@ -41,7 +41,6 @@ final class MessageJson {
           "id",
           "job_id",
           "created",
-          "received",
           "retained");
 
   private MessageJson() {}
@@ -196,7 +195,7 @@ final class MessageJson {
     private long ttlMillis;
     private long delayMillis;
 
-    /** Whether the line has an offset or a due time, as every line of an export does. */
+    /** Whether the line has an offset, a due time or a time of receipt, like an exported one. */
     private boolean exported;
 
     private @Nullable String due;
@@ -233,6 +232,9 @@ final class MessageJson {
       } else if (name.equals("offset")) {
         exported = true;
         var ignored = Json.number(name, json, -1, Long.MAX_VALUE);
+      } else if (name.equals("received")) {
+        exported = true;
+        json.skipChildren();
       } else if (OF_EXPORT.contains(name)) {
         skipped = name;
         json.skipChildren();
