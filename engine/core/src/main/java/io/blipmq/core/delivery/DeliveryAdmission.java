@@ -237,7 +237,11 @@ final class DeliveryAdmission {
 
   private @Nullable Refusal ofCursor(Cursor cursor) {
     subscription.checkReady(cursor);
-    return cursor.hasMore() ? null : ofIdle(cursor);
+    BacklogReader reader = cursor.backlog().reader();
+    // Looking for the next message would read a page again that was released to free memory.
+    boolean lacksPage = reader != null && !reader.holdsPages();
+    boolean more = lacksPage ? cursor.pending().hasMore() : cursor.hasMore();
+    return more ? null : ofIdle(cursor);
   }
 
   private Refusal ofIdle(Cursor cursor) {

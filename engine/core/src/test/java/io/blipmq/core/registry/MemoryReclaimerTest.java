@@ -442,19 +442,18 @@ class MemoryReclaimerTest {
               for (int i = 0; i < 100_000; i++) {
                 String name = crowded ? "reply/" + i : "reply/" + i / 100 + "/" + i;
                 publish(name + "x".repeat(100), 1, QoS.AT_LEAST_ONCE);
-
                 engine.time.advance(Duration.ofMillis(1));
               }
             })
         .isInstanceOf(BlipException.QueueFull.class);
     assertThat(used()).isBetween((long) LIMIT, LIMIT / 100L * (crowded ? 105 : 112));
+    assertThat(findings())
+        .extracting(Finding::title)
+        .contains("Memory is short, and new topics may be refused");
 
     assertUpdatesPass(prompt);
     engine.broker.table("sessions").put("lamp", Message.of(new byte[300]), Table.NOBODY);
     engine.setReader("lamp", "house/#");
-    assertThat(findings())
-        .extracting(Finding::title)
-        .contains("Memory is short, and new topics may be refused");
   }
 
   @Test
