@@ -115,6 +115,9 @@ final class Session {
    * Returns the identifier of each subscription that has one, including duplicates [MQTT-3.3.4-4].
    */
   private static int[] identifiers(List<GrantedSubscription> matching) {
+    if (matching.size() == 1 && matching.getFirst().identifier() == 0) {
+      return new int[0];
+    }
     return matching.stream()
         .mapToInt(GrantedSubscription::identifier)
         .filter(one -> one > 0)

@@ -475,7 +475,10 @@ public final class Subscription {
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
           dispatcher.add(cursor);
-          cursor.sleep();
+          // A new topic's first message usually follows at once.
+          if (!isNew || consumers.all().isEmpty()) {
+            cursor.sleep();
+          }
         }
       }
     });

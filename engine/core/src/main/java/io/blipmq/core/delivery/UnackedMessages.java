@@ -446,8 +446,10 @@ final class UnackedMessages {
 
   /** Forgets all entries, and releases their memory. */
   void clear() {
-    List<UnackedMessage> entries = delivered();
-    undelivered.stream().forEach(entries::add);
+    List<UnackedMessage> entries =
+        count() == 0
+            ? List.of()
+            : Stream.concat(delivered().stream(), undelivered.stream()).toList();
     // Empty the queues first, so that no lane offers its next message to a consumer.
     lanes.clear();
     held.clear();

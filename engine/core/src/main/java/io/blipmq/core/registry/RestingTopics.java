@@ -163,14 +163,21 @@ public final class RestingTopics {
       // A checkpoint of the row names all its offsets, so the groups must record theirs.
       partition.unloggedTail().close();
     }
-    List<RestingCursor> cursors =
-        readers.stream().map(one -> new RestingCursor((Cursor) one)).toList();
-    TopicRow row =
-        cursors.stream().allMatch(one -> isReady(one, urgency)) ? partition.recovery().row() : null;
+    List<RestingCursor> cursors = new ArrayList<>(readers.size());
+    boolean awaited = false;
+    for (PartitionReader reader : readers) {
+      var cursor = new RestingCursor((Cursor) reader);
+      if (!isReady(cursor, urgency)) {
+        return false;
+      }
+      cursors.add(cursor);
+      awaited |= cursor.cursor().position() < end;
+    }
+    TopicRow row = partition.recovery().row();
     if (row == null || row.endOffset() != end) {
       return false;
     }
-    boolean awaited = cursors.stream().anyMatch(one -> one.cursor().position() < end);
+
     // An empty topic is about to get its first message, or to be deleted, unless its ids keep it.
     // But a replay learns of a checkpoint's groups only after all its topics.
     boolean stays =

@@ -50,8 +50,12 @@ public final class SortedIds {
     }
 
     int indexOf(Place place) {
+      // Times, arrival numbers and many names rise, so the end is the likeliest place.
+      if (count == 0 || place.follows(key(count - 1), ids[count - 1])) {
+        return count;
+      }
       int low = 0;
-      int high = count;
+      int high = count - 1;
       while (low < high) {
         int middle = (low + high) >>> 1;
         if (place.follows(key(middle), ids[middle])) {
