@@ -4,15 +4,13 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.delivery.Cursor;
-import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.collection.IntObjectHashMap;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +25,7 @@ final class SessionFeed extends Feed {
   private static final int MAX_ROUTES = 4_096;
 
   private static final int MIN_SWEEP_SIZE = 64;
+  private static final long[] NO_RANGES = {};
 
   private final DeliveryFlow flow;
 
@@ -39,7 +38,9 @@ final class SessionFeed extends Feed {
   private int sweepAtSize = MIN_SWEEP_SIZE;
 
   /** The ranges to settle after the current poll or read, each as cursor, from and to. */
-  private final List<long[]> settled = new ArrayList<>(0);
+  private long[] settled = NO_RANGES;
+
+  private int settledLength;
 
   /** The deliveries that the engine has revoked, until they have been processed. */
   private final Set<InFlight.Place> revoked = new HashSet<>(0);
@@ -121,23 +122,27 @@ final class SessionFeed extends Feed {
 
   /** Settles a delivery with the next {@link #settleNow}, which follows each poll. */
   void settle(int cursor, long offset) {
-    int last = settled.size() - 1;
-    if (last >= 0) {
-      long[] range = settled.get(last);
-      if (range[0] == cursor && range[2] + 1 == offset) {
-        range[2] = offset;
-        return;
-      }
+    int end = settledLength;
+    if (end > 0 && settled[end - 3] == cursor && settled[end - 1] + 1 == offset) {
+      settled[end - 1] = offset;
+      return;
     }
-    settled.add(new long[] {cursor, offset, offset});
+    if (end == settled.length) {
+      settled = Arrays.copyOf(settled, Math.max(3, 4 * end));
+    }
+    settled[end] = cursor;
+    settled[end + 1] = offset;
+    settled[end + 2] = offset;
+    settledLength = end + 3;
   }
 
   void settleNow() {
-    if (!settled.isEmpty()) {
-      for (long[] range : settled) {
-        consumer().settle((int) range[0], range[1], range[2], Disposition.ACCEPT);
-      }
-      settled.clear();
+    if (settledLength > 0) {
+      long[] ranges = settled;
+      int length = settledLength;
+      settled = NO_RANGES;
+      settledLength = 0;
+      consumer().accept(ranges, length);
     }
   }
 }

@@ -5,9 +5,7 @@ import io.blipmq.core.delivery.tail.TailEntry;
 import io.blipmq.core.topic.ArrivalClock;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Queue;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -40,12 +38,12 @@ final class ArrivalMerge {
   private static final long NOTHING = -1;
 
   private final ArrivalClock clock;
-  private final NavigableSet<Head> heads = new TreeSet<>();
+  private final HeadQueue heads = new HeadQueue();
   private final Queue<CursorHead> arrived = new ConcurrentLinkedQueue<>();
   private final List<TailHead> tails = new ArrayList<>(0);
 
   /** Null unless messages may overtake. */
-  private final @Nullable NavigableSet<Head> unconfirmed;
+  private final @Nullable HeadQueue unconfirmed;
 
   private final Head resting = new RestingHead();
   private int lastTailId;
@@ -71,7 +69,7 @@ final class ArrivalMerge {
 
   ArrivalMerge(ArrivalClock clock, boolean overtakes) {
     this.clock = clock;
-    this.unconfirmed = overtakes ? new TreeSet<>() : null;
+    this.unconfirmed = overtakes ? new HeadQueue() : null;
   }
 
   /** A place in the merge. */
@@ -80,6 +78,9 @@ final class ArrivalMerge {
     boolean readable;
     boolean awaitsJournal;
     boolean mayOvertake;
+
+    /** Its place in a {@link HeadQueue}. */
+    int index;
 
     /** Orders heads with the same number, together with {@link #id}. */
     abstract long source();
@@ -233,7 +234,10 @@ final class ArrivalMerge {
       return equals(delivering) ? limit : NOTHING;
     }
 
-    /** Notes that the cursor's partition is storing a publication. Any thread; takes no lock. */
+    /**
+     * Has the cursor placed again before the next delivery, because its partition is storing a
+     * publication or has made one visible. Any thread; takes no lock.
+     */
     void arrived() {
       arrived.add(this);
     }
@@ -328,6 +332,13 @@ final class ArrivalMerge {
     }
   }
 
+  /** Places the cursors that have called {@link CursorHead#arrived}; false if there were none. */
+  boolean placeArrived() {
+    boolean any = !arrived.isEmpty();
+    placeArrived(null);
+    return any;
+  }
+
   void forget(Cursor cursor) {
     CursorHead head = cursor.head;
     if (head != null) {
@@ -372,10 +383,7 @@ final class ArrivalMerge {
     }
     Head probe = new CursorHead(cursor);
     probe.arrival = lastOld + 1;
-    Head newestOld = heads.floor(probe);
-    return newestOld != null && newestOld.arrival > 0
-        ? Bookmark.Mark.START
-        : OldPlace.EARLIER_FINISHED;
+    return heads.hasNumberedUpTo(probe) ? Bookmark.Mark.START : OldPlace.EARLIER_FINISHED;
   }
 
   /** Whether the message that is being delivered overtakes others. */
@@ -387,10 +395,8 @@ final class ArrivalMerge {
   boolean overtakesOnlyJournaled(long arrival) {
     if (arrival > clearThrough && unconfirmed != null) {
       long last = last();
-      for (Head head : unconfirmed) {
-        if (head.hidesMemoryOnly()) {
-          return false;
-        }
+      if (unconfirmed.anyMatch(Head::hidesMemoryOnly)) {
+        return false;
       }
       clearThrough = last;
     }
@@ -412,7 +418,7 @@ final class ArrivalMerge {
       if (first.arrival > waiting && placeConfirmed()) {
         continue;
       }
-      heads.pollFirst();
+      heads.remove(first);
       overtaking = first.arrival > waiting;
       // The publication after an overtaking one may be journaled.
       delivering = first;
@@ -448,8 +454,8 @@ final class ArrivalMerge {
     return true;
   }
 
-  private static long bound(@Nullable NavigableSet<Head> set) {
-    return set == null || set.isEmpty() ? ArrivalClock.NONE : set.first().arrival;
+  private static long bound(@Nullable HeadQueue queue) {
+    return queue == null ? ArrivalClock.NONE : queue.firstArrival();
   }
 
   /** Returns an arrival number such that the heads cover every message up to it. */
@@ -518,17 +524,17 @@ final class ArrivalMerge {
       return;
     }
     if (head.arrival != ArrivalClock.NONE) {
-      setOf(head).remove(head);
+      queueOf(head).remove(head);
     }
     head.arrival = arrival;
     head.awaitsJournal = awaitsJournal;
     if (arrival != ArrivalClock.NONE) {
-      setOf(head).add(head);
+      queueOf(head).add(head);
       clearThrough = awaitsJournal ? 0 : clearThrough;
     }
   }
 
-  private NavigableSet<Head> setOf(Head head) {
+  private HeadQueue queueOf(Head head) {
     return head.awaitsJournal && unconfirmed != null ? unconfirmed : heads;
   }
 }

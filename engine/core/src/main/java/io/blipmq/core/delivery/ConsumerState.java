@@ -350,14 +350,30 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Answers an inclusive range of a cursor's offsets; returns how many were not in flight. */
   public int settle(int cursorId, long from, long to, Disposition how) {
-    return subscription.lock.call(() -> {
-      int done = dispose(cursorId, from, to, how);
-      // A client that has answered all its deliveries sends no more heartbeats.
-      endSilence();
-      long span = to - from;
-      long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
-      return missed(how, (int) (Math.max(asked, done) - done));
+    return subscription.lock.call(() -> answer(cursorId, from, to, how));
+  }
+
+  /**
+   * Acknowledges several ranges at once, so that the journal records them in one round.
+   *
+   * @param ranges three numbers for each: the cursor's id, and the first and the last offset
+   * @param length how many of the numbers are used
+   */
+  public void accept(long[] ranges, int length) {
+    subscription.lock.run(() -> {
+      for (int i = 0; i < length; i += 3) {
+        var ignored = answer((int) ranges[i], ranges[i + 1], ranges[i + 2], Disposition.ACCEPT);
+      }
     });
+  }
+
+  private int answer(int cursorId, long from, long to, Disposition how) {
+    int done = dispose(cursorId, from, to, how);
+    // A client that has answered all its deliveries sends no more heartbeats.
+    endSilence();
+    long span = to - from;
+    long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
+    return missed(how, (int) (Math.max(asked, done) - done));
   }
 
   /**

@@ -638,6 +638,15 @@ public final class Cursor extends PartitionReader
 
   @Override
   protected void wake() {
+    ArrivalMerge.CursorHead merged = head;
+    // A poll would wake all sleeping cursors at once, and a bookmark needs every place up to date.
+    if (merged != null
+        && isAwake()
+        && subscription.named()
+        && subscription.dispatcher.leaveToPoll(merged)) {
+      return;
+    }
+
     subscription.lock.run(() -> {
       if (isAsleepAtEnd()) {
         // The partition may also wake its readers when others leave.

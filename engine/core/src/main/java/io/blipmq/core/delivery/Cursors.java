@@ -164,8 +164,12 @@ final class Cursors {
     if (cursors.isEmpty() || cursors.getLast().id() < id) {
       return ~cursors.size();
     }
-    int low = 0;
-    int high = cursors.size() - 1;
+    if (id < cursors.getFirst().id()) {
+      return ~0;
+    }
+    // The numbers rise, so they narrow the search to one cursor unless some are missing.
+    int low = Math.max(0, cursors.size() - 1 - (cursors.getLast().id() - id));
+    int high = Math.min(cursors.size() - 1, id - cursors.getFirst().id());
     while (low <= high) {
       int middle = (low + high) >>> 1;
       int found = cursors.get(middle).id();

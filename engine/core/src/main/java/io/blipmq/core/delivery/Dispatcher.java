@@ -28,7 +28,13 @@ import org.jspecify.annotations.Nullable;
  * consumer waits. After each millisecond in which nobody has polled that cursor, it signals further
  * consumers, twice as many each time. A message therefore usually wakes one consumer, however many
  * are idle, and an ignored signal costs a millisecond or two.
+ *
+ * <p>While no consumer waits, a new message need not take the lock: its cursor only joins the
+ * merge's queue, which the next poll empties. The cursor joins before it reads {@code awaited}, and
+ * a consumer that begins to wait sets that before it empties the queue. So one of them notices the
+ * other.
  */
+// style: one protocol of wake-ups, which splitting would hide
 final class Dispatcher extends Timeout {
   private static final long PATIENCE_NANOS = 1_000_000;
 
@@ -55,6 +61,9 @@ final class Dispatcher extends Timeout {
 
   /** Replaces {@code ready} if the cursors deliver in the order of arrival. */
   private @Nullable ArrivalMerge merge;
+
+  /** False only while {@code waiting} is empty. Read without the lock. */
+  private volatile boolean awaited;
 
   private Order order;
   private boolean lingers;
@@ -191,6 +200,7 @@ final class Dispatcher extends Timeout {
     }
     ConsumerState holder = poller.consumer;
     waiting.remove(poller);
+    noteIfNobodyWaits();
     holder.refusedSuspect = false;
     int taken = 0;
     // A suspect (see Attempts) runs alone, so skip lower priorities until nothing is in flight.
@@ -365,7 +375,29 @@ final class Dispatcher extends Timeout {
   private void enlist(Poller poller) {
     if (poller.listens()) {
       waiting.add(poller);
+      awaited = true;
+      if (merge != null && merge.placeArrived()) {
+        tellNext();
+      }
     }
+  }
+
+  private void noteIfNobodyWaits() {
+    if (awaited && waiting.isEmpty()) {
+      awaited = false;
+    }
+  }
+
+  /**
+   * Leaves a cursor with a new message to the next poll; returns false if the caller must call
+   * {@link #checkReady} instead. Any thread; takes no lock.
+   */
+  boolean leaveToPoll(ArrivalMerge.CursorHead head) {
+    if (awaited) {
+      return false;
+    }
+    head.arrived();
+    return !awaited;
   }
 
   /** Signals a consumer with credit when there may be a message for it, which may be at once. */
@@ -459,6 +491,7 @@ final class Dispatcher extends Timeout {
         left -= standing && next.consumer.connection.refills ? 0 : 1;
       }
     }
+    noteIfNobodyWaits();
   }
 
   /** Keeps the timer running while there may be a message for a waiting consumer. */
@@ -466,7 +499,7 @@ final class Dispatcher extends Timeout {
     if (timed || waiting.isEmpty() || (ready.isEmpty() && merge == null) || isHalted()) {
       return;
     }
-    if (waiting.stream().anyMatch(this::isReadyFor)) {
+    if (merge == null ? waiting.stream().anyMatch(this::isReadyFor) : merge.isReady()) {
       timed = true;
       ready.forEach(cursor -> cursor.ignored = true);
       if (merge != null) {

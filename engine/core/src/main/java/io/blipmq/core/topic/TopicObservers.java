@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports appends and settlements to the callers that wait for them. Topics are observed by name,
@@ -59,7 +60,7 @@ public final class TopicObservers<P> {
 
   /** Calls {@link Observer#appended} if the topic is observed. */
   void appended(String topic, P partition) {
-    Observer<P> observer = observers.get(topic);
+    Observer<P> observer = observerOf(topic);
     if (observer != null) {
       observer.appended(partition);
     }
@@ -93,9 +94,14 @@ public final class TopicObservers<P> {
 
   /** Calls {@link Observer#settled} if the topic is observed. */
   void settled(String topic, int partition, long from, long to) {
-    Observer<P> observer = observers.get(topic);
+    Observer<P> observer = observerOf(topic);
     if (observer != null) {
       observer.settled(partition, from, to);
     }
+  }
+
+  /** Usually no topic is observed, and then the name need not be loaded from memory. */
+  private @Nullable Observer<P> observerOf(String topic) {
+    return observers.isEmpty() ? null : observers.get(topic);
   }
 }

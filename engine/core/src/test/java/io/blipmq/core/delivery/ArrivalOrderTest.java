@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +48,52 @@ final class ArrivalOrderTest extends BacklogFixture {
     engine.settle();
     assertThat(reader.signals).isGreaterThan(signals);
     assertThat(reader.texts()).containsExactly("somebody else's", "1", "2");
+  }
+
+  @Test
+  void aSessionThatIsNotWaitingFindsConfirmedMessagesInOrder() {
+    Reader reader = engine.setReader("lamp", "o/#");
+    engine.publish("o/a", "1");
+    engine.publish("o/b", "2");
+    engine.send("o/b", Message.of("3"));
+    engine.send("o/a", Message.of("4"));
+    // The poll ends at its maximum, so the consumer does not begin to wait.
+    assertThat(reader.poll(2)).hasSize(2);
+
+    assertThat(reader.texts()).containsExactly("3", "4");
+  }
+
+  @Test
+  void aSessionThatGetsCreditIsSignalledForMessagesConfirmedMeanwhile() {
+    Reader reader = engine.setReader("lamp", "o/#");
+    for (int i = 0; i < SubscribeOptions.DEFAULT_PREFETCH; i++) {
+      engine.publish("o/" + i % 2, "early");
+    }
+    assertThat(reader.poll()).hasSize(SubscribeOptions.DEFAULT_PREFETCH);
+    engine.publish("o/0", "late");
+    int signals = reader.signals;
+
+    reader.consumer.addCredit(1, 0);
+
+    assertThat(reader.signals).isGreaterThan(signals);
+    assertThat(reader.texts()).containsExactly("late");
+  }
+
+  @Test
+  void rangesThatAreAcceptedTogetherAreRecordedInOneRound() {
+    Reader reader = engine.setReader("lamp", "o/#");
+    List.of("o/a", "o/b", "o/c").forEach(topic -> engine.publish(topic, "1"));
+    long[] ranges =
+        reader.poll().stream()
+            .flatMapToLong(got -> LongStream.of(got.cursor(), got.offset(), got.offset()))
+            .toArray();
+
+    reader.consumer.accept(ranges, 6);
+
+    assertThat(log().unanswered()).isEqualTo(2);
+    engine.settle();
+    engine = engine.restart();
+    assertThat(engine.setReader("lamp").poll()).extracting(Got::topic).containsExactly("o/c");
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A round that nobody awaits is written, but not synced. If somebody then waits for it, the next
  * round syncs it, and consists of a {@link MessageLog#BARRIER} if no cursor has changed.
  *
- * <p>Guarded by the subscription's lock, which the journal's thread takes to report the outcome of
- * a write.
+ * <p>Guarded by the subscription's lock, which the journal's thread takes to report the last write
+ * of a round.
  */
 public final class SettlementRecorder implements MessageLog.AppendListener {
   private final DeferringLock lock;
@@ -34,13 +35,16 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
   private Set<Source> written = new LinkedHashSet<>();
   private List<RecordedListener> now = new ArrayList<>();
   private List<RecordedListener> next = new ArrayList<>();
-  private int underWay;
+  private boolean underWay;
+
+  /** The records of the round that the journal has not answered. */
+  private final AtomicInteger unanswered = new AtomicInteger();
 
   /** Whether {@code now} has listeners. The journal reads it without the lock. */
   private volatile boolean awaited;
 
   /** Whether the last stored record lacks the sync that the journal's policy promises. */
-  private boolean unsynced;
+  private volatile boolean unsynced;
 
   /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
   private @Nullable Source lastChanged;
@@ -49,7 +53,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
   private boolean justFailed;
 
   private boolean paused;
-  private @Nullable BlipException failure;
+  private volatile @Nullable BlipException failure;
 
   /** A cursor, as the recorder sees it. */
   public interface Source {
@@ -119,7 +123,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
       justFailed = false;
       return;
     }
-    if (paused || underWay > 0 || (isUnchanged() && (!unsynced || next.isEmpty()))) {
+    if (paused || underWay || (isUnchanged() && (!unsynced || next.isEmpty()))) {
       return;
     }
     List<LogRecord> ofRows = resting.nextRecords();
@@ -138,7 +142,8 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
     if (attempts != null) {
       attempts.recording();
     }
-    underWay = Math.max(1, round.size() + ofRows.size());
+    underWay = true;
+    unanswered.set(Math.max(1, round.size() + ofRows.size()));
     if (round.isEmpty() && ofRows.isEmpty()) {
       log.append(MessageLog.BARRIER, Durability.MEMORY, this);
       return;
@@ -152,12 +157,12 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
   public boolean isRecorded(RecordedListener listener) {
-    if (!isUnchanged() || (unsynced && underWay == 0)) {
+    if (!isUnchanged() || (unsynced && !underWay)) {
       next.add(listener);
       flush();
       return false;
     }
-    if (underWay > 0) {
+    if (underWay) {
       now.add(listener);
       awaited = true;
       return false;
@@ -172,44 +177,49 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
 
   @Override
   public void appended(Durability durability) {
-    answered(log.lacksSync(durability), null);
+    boolean lacksSync = log.lacksSync(durability);
+    if (unsynced != lacksSync) {
+      unsynced = lacksSync;
+    }
+    answered();
   }
 
   @Override
   public void failed(BlipException reason) {
-    answered(false, reason);
+    failure = reason;
+    answered();
   }
 
-  private void answered(boolean lacksSync, @Nullable BlipException reason) {
-    lock.run(() -> {
-      unsynced = reason == null ? lacksSync : unsynced;
-      failure = reason == null ? failure : reason;
-      underWay--;
-      if (underWay == 0) {
-        BlipException why = failure;
-        AttemptStore attempts = store.get();
-        if (why == null && attempts != null) {
-          attempts.recorded();
-        }
-        if (why == null && unsynced) {
-          next.addAll(0, now);
-        } else {
-          now.forEach(listener -> lock.later(() -> tell(listener, why)));
-        }
-        now.clear();
-        resting.answered(why != null);
-        if (why == null && isUnchanged() && !unsynced) {
-          // The settlements that these listeners waited for were deleted with their topic.
-          next.forEach(listener -> lock.later(listener::recorded));
-          next.clear();
-        } else if (why != null) {
-          justFailed = true;
-          written.forEach(Source::recordRefused);
-          changed.addAll(written);
-        }
-        written.clear();
-      }
-    });
+  private void answered() {
+    if (unanswered.decrementAndGet() == 0) {
+      lock.run(this::endRound);
+    }
+  }
+
+  private void endRound() {
+    underWay = false;
+    BlipException why = failure;
+    AttemptStore attempts = store.get();
+    if (why == null && attempts != null) {
+      attempts.recorded();
+    }
+    if (why == null && unsynced) {
+      next.addAll(0, now);
+    } else {
+      now.forEach(listener -> lock.later(() -> tell(listener, why)));
+    }
+    now.clear();
+    resting.answered(why != null);
+    if (why == null && isUnchanged() && !unsynced) {
+      // The settlements that these listeners waited for were deleted with their topic.
+      next.forEach(listener -> lock.later(listener::recorded));
+      next.clear();
+    } else if (why != null) {
+      justFailed = true;
+      written.forEach(Source::recordRefused);
+      changed.addAll(written);
+    }
+    written.clear();
   }
 
   private static void tell(RecordedListener listener, @Nullable BlipException failure) {
