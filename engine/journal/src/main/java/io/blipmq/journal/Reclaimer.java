@@ -6,6 +6,7 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.journal.compaction.CompactionPolicy;
 import io.blipmq.journal.compaction.HistoryPolicy;
 import io.blipmq.journal.compaction.SegmentUsage;
+import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.segment.LogSegments;
 import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
@@ -273,10 +274,29 @@ final class Reclaimer {
         before.need() == LogNeeds.Need.REQUIRED
             ? !still.isEmpty()
             : !still.isEmpty() && still.size() == before.pins().size();
-    return holds ? new Held(before.need(), still) : findPins(segment, needs);
+    if (holds) {
+      return new Held(before.need(), still);
+    }
+    if (before.need() == LogNeeds.Need.REQUIRED && before.pins().size() == MAX_PINS) {
+      // A group that catches up finishes the topics in their order, so the next pins come later.
+      LogNeeds.Pin last = before.pins().getLast();
+      Held later = scan(segment, needs, IndexDescriptor.key(last.topic(), last.partition()));
+      if (later.need() == LogNeeds.Need.REQUIRED) {
+        remember(segment.firstId(), later);
+        return later;
+      }
+    }
+    return findPins(segment, needs);
   }
 
   private Held findPins(LogSegments.View segment, LogNeeds needs) throws IOException {
+    Held held = scan(segment, needs, Long.MIN_VALUE);
+    remember(segment.firstId(), held);
+    return held;
+  }
+
+  /** Returns the pins among the partitions from one key of the index on. */
+  private Held scan(LogSegments.View segment, LogNeeds needs, long firstKey) throws IOException {
     long id = segment.firstId();
     long bytes = context.log().bytes(id);
     int others = remembered - kept.getOrDefault(id, Held.BY_NOBODY).pins().size();
@@ -286,6 +306,9 @@ final class Reclaimer {
     indexes.partitions(
         segment,
         (topic, partition, first, last) -> {
+          if (IndexDescriptor.key(topic, partition) < firstKey) {
+            return true;
+          }
           LogNeeds.Need need = needs.need(topic, partition, first, last);
           if (need.compareTo(highest[0]) > 0) {
             highest[0] = need;
@@ -296,9 +319,7 @@ final class Reclaimer {
           }
           return need != LogNeeds.Need.REQUIRED || found.size() < max;
         });
-    Held held = new Held(highest[0], List.copyOf(found));
-    remember(id, held);
-    return held;
+    return new Held(highest[0], List.copyOf(found));
   }
 
   private static LogNeeds.Need need(LogNeeds.Pin pin, LogNeeds needs) {

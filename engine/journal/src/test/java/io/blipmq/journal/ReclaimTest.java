@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,9 +40,11 @@ final class ReclaimTest {
   private static final class Needs implements LogNeeds {
     final Map<Integer, Long> from = new HashMap<>();
     List<Pin> pins = List.of();
+    final List<Integer> asked = new ArrayList<>();
 
     @Override
     public Need need(int topic, int partition, long first, long last) {
+      asked.add(topic);
       return last >= from.getOrDefault(topic, 0L) ? Need.REQUIRED : Need.NONE;
     }
 
@@ -97,6 +100,32 @@ final class ReclaimTest {
     }
     ids.sort(null);
     return ids;
+  }
+
+  @Test
+  void looksForNewPinsAfterTheFinishedOnesBeforeItScansAllTopics() throws Exception {
+    config = config.withSegmentBytes(1 << 20);
+    disk = new MemoryDisk();
+    journal = open();
+    IntStream.rangeClosed(1, 200).forEach(topic -> publish(topic, 0, 1));
+    checkpoint();
+    checkpoint();
+    IntStream.rangeClosed(1, 20).forEach(topic -> needs.from.put(topic, Long.MAX_VALUE));
+    reclaim();
+    IntStream.rangeClosed(1, 100).forEach(topic -> needs.from.put(topic, Long.MAX_VALUE));
+    needs.asked.clear();
+
+    reclaim();
+
+    assertThat(needs.pins.getFirst().topic()).isEqualTo(101);
+    assertThat(needs.asked).allMatch(topic -> topic > 20);
+
+    IntStream.rangeClosed(1, 200).forEach(topic -> needs.from.put(topic, Long.MAX_VALUE));
+    needs.from.remove(7);
+    reclaim();
+
+    assertThat(needs.pins).extracting(LogNeeds.Pin::topic).containsExactly(7);
+    assertThat(segments()).contains(1L);
   }
 
   @Test
