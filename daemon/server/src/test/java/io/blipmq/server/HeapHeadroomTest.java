@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each case has its own JVM, because the option belongs to the process. */
 final class HeapHeadroomTest {
-  /** Prints the option after each of several rates of history, and after one round of a flood. */
+  /** Prints an option after each of several rates of history, and after one round of a flood. */
   static final class Probe {
     public static void main(String[] args) {
       var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
@@ -21,10 +21,10 @@ final class HeapHeadroomTest {
         for (int round = 0; round < 10; round++) {
           headroom.turnedOver(bytes);
         }
-        System.out.print(jvm.getVMOption("MinHeapFreeRatio").getValue() + " ");
+        System.out.print(jvm.getVMOption(args[0]).getValue() + " ");
       }
       headroom.turnedOver(1_000);
-      System.out.print(jvm.getVMOption("MinHeapFreeRatio").getValue() + " ");
+      System.out.print(jvm.getVMOption(args[0]).getValue() + " ");
     }
   }
 
@@ -36,10 +36,26 @@ final class HeapHeadroomTest {
   })
   void theHeadroomIsSmallOnlyForG1AndFastHistory(String collector, String option, String expected)
       throws IOException, InterruptedException {
+    assertValues("MinHeapFreeRatio", collector, option, expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-Xmx32m, 70 35 35 70 70 35",
+    "-XX:MaxHeapFreeRatio=60, 60 60 60 60 60 60",
+    "-XX:MinHeapFreeRatio=50, 70 70 70 70 70 70"
+  })
+  void theMaximumFollowsUnlessTheUserHasSetEitherOption(String option, String expected)
+      throws IOException, InterruptedException {
+    assertValues("MaxHeapFreeRatio", "-XX:+UseG1GC", option, expected);
+  }
+
+  private static void assertValues(String name, String collector, String option, String expected)
+      throws IOException, InterruptedException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String classPath = System.getProperty("java.class.path");
     Process probe =
-        new ProcessBuilder(java, collector, option, "-cp", classPath, Probe.class.getName())
+        new ProcessBuilder(java, collector, option, "-cp", classPath, Probe.class.getName(), name)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
 

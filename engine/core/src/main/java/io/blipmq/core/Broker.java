@@ -262,9 +262,9 @@ public final class Broker implements AutoCloseable {
     enableHistoryRing(bytes -> {});
   }
 
-  /** Also tells a listener, once a second, how many bytes went into the ring. */
+  /** Also tells a listener, once a second, how many bytes went into the ring or became rows. */
   public void enableHistoryRing(LongConsumer turnover) {
-    maintenance.reportRingTo(turnover);
+    maintenance.reportTurnoverTo(turnover);
     services.historyRing().limit(Long.MAX_VALUE);
   }
 

@@ -36,7 +36,7 @@ final class Maintenance extends Timeout {
   private final Supervisor supervisor = new Supervisor("event=maintenance_failed");
   private final TopicRounds rounds = new TopicRounds();
   private final BusyLog busyLog = new BusyLog();
-  private volatile LongConsumer ringTurnover = bytes -> {};
+  private volatile LongConsumer turnover = bytes -> {};
   private volatile long startedNanos;
 
   Maintenance(
@@ -62,8 +62,13 @@ final class Maintenance extends Timeout {
     }
   }
 
-  void reportRingTo(LongConsumer listener) {
-    ringTurnover = listener;
+  void reportTurnoverTo(LongConsumer listener) {
+    turnover = listener;
+  }
+
+  private void reportTurnover() {
+    long ringBytes = registry.services().historyRing().round();
+    turnover.accept(ringBytes + registry.topics().resting().takeRestedBytes());
   }
 
   private void schedule() {
@@ -87,7 +92,7 @@ final class Maintenance extends Timeout {
       rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
       attemptWriting(jumps::storeSweep);
       attempt(registry.services().historyBudget()::update);
-      attempt(() -> ringTurnover.accept(registry.services().historyRing().round()));
+      attempt(this::reportTurnover);
       attemptWriting(registry.services().reads().paced()::round);
       attemptWriting(registry.expiry()::round);
       attempt(registry.deadLetters()::round);

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,8 @@ public final class RestingTopics {
 
   /** How many topics are between their two forms. */
   private int changing;
+
+  private final AtomicLong restedBytes = new AtomicLong();
 
   RestingTopics(Registry registry, TopicRegistry topics) {
     this.registry = registry;
@@ -99,6 +102,11 @@ public final class RestingTopics {
       visited.ifPresent(topic ->
           registry.locked(() -> suits(topic, Urgency.CROWDED) && rest(topic, Urgency.SHORT)));
     }
+  }
+
+  /** Returns the memory of the topics that have become rows since the last call. Any thread. */
+  public long takeRestedBytes() {
+    return restedBytes.getAndSet(0);
   }
 
   /**
@@ -194,6 +202,8 @@ public final class RestingTopics {
     }
     // A duplicate may have come since the row was made.
     topics.rest(topic, row.with(positions).withDedupMillis(topic.liveDedupMillis()));
+    restedBytes.addAndGet(
+        TopicRegistry.PARTITION_BYTES + positions.size() * Subscription.CURSOR_BYTES);
     Blocking.reached(
         registry.expiry().isRecovering()
             ? Path.RESTED_IN_REPLAY

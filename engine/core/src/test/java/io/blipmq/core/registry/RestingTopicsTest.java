@@ -12,6 +12,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.ManualTime;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionTotals;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -138,6 +140,23 @@ class RestingTopicsTest {
     restart(checkpoint);
 
     assertThat(drain(engine.setReader("device"), ORDERS + 1)).isEqualTo(numbers(0, ORDERS));
+  }
+
+  @Test
+  void topicsThatComeToRestAreReportedAsTurnoverOnce() {
+    var reported = new AtomicLong();
+    engine.broker.enableHistoryRing(reported::addAndGet);
+    group("billing").close();
+    publish(0, ORDERS);
+    passSeconds(30);
+
+    assertThat(reported.getAndSet(0))
+        .isEqualTo(
+            engine.topics().rows().size()
+                * (TopicRegistry.PARTITION_BYTES + Subscription.CURSOR_BYTES))
+        .isPositive();
+    passSeconds(3);
+    assertThat(reported).hasValue(0);
   }
 
   @Test
