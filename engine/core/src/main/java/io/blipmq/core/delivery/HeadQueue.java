@@ -78,10 +78,10 @@ final class HeadQueue {
       unnumbered.remove(head);
       return;
     }
-    assert at(head.index) == head;
+    assert at(head.index).equals(head);
     Head last = at(--size);
     heap[size] = null;
-    if (last != head) {
+    if (head.index < size) {
       siftUp(sink(head.index), last);
     }
     if (heap.length > KEPT_CAPACITY && size < heap.length / 8) {
