@@ -93,6 +93,22 @@ final class UnloggedBacklogTest {
   }
 
   @Test
+  void qos0MessagesOfAPlainTopicWaitForAGroupAfterACheckpoint() {
+    Engine before = Engine.on(BrokerConfig.defaults(8 << 20), new MemoryLog());
+    before.reader("t", SubscribeOptions.group("g")).close();
+    assertThat(fill(before, 10, 0)).isEqualTo(10);
+    before.checkpoint().begin(true);
+    while (before.checkpoint().isUnderWay()) {
+      before.advance(Duration.ofMillis(5));
+    }
+    Engine small = Engine.on(before.config, before.log.crashAfterCheckpoint());
+
+    assertThat(fill(small, 2_000, 100)).isEqualTo(2_000);
+
+    assertReads(small, "g", 0, 2_010);
+  }
+
+  @Test
   void sharedPagesTakeNoRoomFromAQueue() {
     assertThat(qos0RoomBesideACatchUp(false)).isEqualTo(qos0RoomBesideACatchUp(true));
   }
