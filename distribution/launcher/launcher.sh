@@ -51,6 +51,8 @@ find_java() {
   daemon_flags="--sun-misc-unsafe-memory-access=allow $daemon_flags"
   # The heap grows region by region, and does not double.
   g1_flags="$g1_flags -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0"
+  # If the young generation took all the free heap, G1 would think it full and mark without a break.
+  g1_flags="$g1_flags -XX:G1MaxNewSizePercent=25"
 }
 
 search_java() {
