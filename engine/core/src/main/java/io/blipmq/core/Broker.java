@@ -13,6 +13,7 @@ import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.ProtocolState;
+import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.access.SubscribeCheck;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.Caller;
@@ -59,7 +60,6 @@ import io.blipmq.core.topic.Reclaimer;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicObservers;
-import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.TrafficCounters;
 import io.blipmq.core.topic.UnwrittenResults;
 import io.blipmq.core.topic.schedule.Scheduler;
@@ -303,6 +303,11 @@ public final class Broker implements AutoCloseable {
     return registry.topic(name);
   }
 
+  /** Creates a batcher for one client's publishes. */
+  public PublishBatcher batcher(PublishBatcher.Owner owner) {
+    return new PublishBatcher(topics.light(), owner);
+  }
+
   /** Returns the size limit, for callers that hold a message before they publish it. */
   public SizeLimit sizeLimit() {
     return registry.config().sizeLimit();
@@ -429,9 +434,9 @@ public final class Broker implements AutoCloseable {
     return topics.entry(name) != null;
   }
 
-  /** Returns the row of a topic if it rests; wakes nothing. */
-  public Optional<TopicRow> findResting(String name) {
-    return topics.entry(name) instanceof TopicRow row ? Optional.of(row) : Optional.empty();
+  /** Returns the topic of that name in its present form; wakes nothing. */
+  public Optional<TopicEntry> findEntry(String name) {
+    return Optional.ofNullable(topics.entry(name));
   }
 
   /** Returns the topic of that name; creates none. */
@@ -769,8 +774,9 @@ public final class Broker implements AutoCloseable {
       protocolState()
           .housekeeping(() -> subscriptions.all().forEach(one -> one.journal().stopped()));
       services.unwritten().writeAll();
+      boolean hadLight = topics.light().store().deleteAll();
       lastCheckpoint();
-      services.log().ifPresent(this::recordOffsets);
+      services.log().ifPresent(log -> recordOffsets(log, hadLight));
       timers.close();
       registry.epochs().stop();
       services.log().ifPresent(MessageLog::close);
@@ -802,11 +808,14 @@ public final class Broker implements AutoCloseable {
    * Keeps the next run from using the offsets of QoS 0 messages again. A group records those that
    * it has read, and would count the others as its backlog, so its topics are left out.
    */
-  private void recordOffsets(MessageLog log) {
+  private void recordOffsets(MessageLog log, boolean hadLight) {
     if (log.durability() == Durability.REPLICATED
         || !log.health().healthy()
         || !maintenance.mayWrite()) {
       return;
+    }
+    if (hadLight) {
+      topics.floors().checkpoint(floors -> log.append(floors, Durability.MEMORY, Table.NOBODY));
     }
     for (BrokerTopic topic : topics.all()) {
       if (!topic.name().startsWith("$")
@@ -835,7 +844,7 @@ public final class Broker implements AutoCloseable {
   public void checkInvariants() {
     subscriptions.all().forEach(Subscription::checkInvariants);
     TotalLag.checkInvariants(subscriptions.all());
-    services.historyBudget().checkInvariants(topics.all());
+    services.historyBudget().checkInvariants(topics.all(), topics.light().store().bytes());
   }
 
   // ---- for this package

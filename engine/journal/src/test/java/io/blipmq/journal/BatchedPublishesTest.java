@@ -8,7 +8,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.access.PublishBatcher;
-import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.PublishListener;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,7 +29,7 @@ final class BatchedPublishesTest implements PublishBatcher.Owner, PublishListene
   @Test
   void fillsTheJournalUpToTheLastMessageThatFits() {
     at.subscribe("t", GROUP);
-    PublishBatcher batcher = new PublishBatcher(this);
+    PublishBatcher batcher = at.broker().batcher(this);
     int published = 0;
     while (refusals.isEmpty()) {
       for (int i = 0; i < 50; i++, published++) {
@@ -62,7 +61,7 @@ final class BatchedPublishesTest implements PublishBatcher.Owner, PublishListene
   }
 
   @Override
-  public PublishListener listenerFor(BrokerTopic topic, Message message) {
+  public PublishListener listenerFor(String topic, Message message) {
     return this;
   }
 

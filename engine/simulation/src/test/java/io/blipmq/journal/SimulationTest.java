@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.TailPath;
+import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.MemoryReclaimer.Stage;
 import io.blipmq.core.registry.RestingTopics;
 import io.blipmq.core.topic.HistoryBudget;
@@ -71,6 +72,7 @@ final class SimulationTest {
                 HistoryRing.Path.values(),
                 RingWorkload.Path.values(),
                 RestingTopics.Path.values(),
+                LightTopics.Path.values(),
                 OrderWorkload.Path.values())
             .flatMap(Stream::of)
             .filter(path -> !UNREACHABLE.contains(path))

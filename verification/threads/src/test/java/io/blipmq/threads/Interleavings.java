@@ -109,7 +109,10 @@ public final class Interleavings {
   private Unit runNext() {
     Program program = Programs.random(++seed, MAX_EACH);
     if (seed % SEEDS_PER_RACE == 0) {
-      new TailRace(seed).run();
+      new TailRace(seed, false).run();
+    }
+    if (seed % SEEDS_PER_RACE == 3) {
+      new TailRace(seed, true).run();
     }
     if (seed % SEEDS_PER_RACE == 2) {
       new RingRace(seed, reached).run();

@@ -5,6 +5,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.DeliverySink;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
@@ -180,13 +181,18 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     } else if (more) {
       graceLeft = 0;
       starvedOn(cursor.index());
-    } else if (lastOffset + 1 >= cursor.brokerTopic().endOffset(cursor.partitionIndex())) {
+    } else if (isAtEnd(cursor)) {
       stopPacing();
     } else if (graceLeft == 0) {
       // The credit is used up, but acknowledgements may be waiting unread in the socket.
       graceLeft = GRACE_ITERATIONS;
       scheduleGrace();
     }
+  }
+
+  private boolean isAtEnd(DeliverySource cursor) {
+    BrokerTopic topic = cursor.brokerTopic();
+    return topic == null || lastOffset + 1 >= topic.endOffset(cursor.partitionIndex());
   }
 
   final void stopPacing() {

@@ -34,8 +34,8 @@ public final class PublishAnswers {
   private final long maxBytes;
   private final int maxCount;
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
-  private final PublishBatcher batcher = new PublishBatcher(new BatchOwner());
-  private @Nullable BiFunction<BrokerTopic, Message, Answer> lateAnswers;
+  private final PublishBatcher batcher;
+  private @Nullable BiFunction<String, Message, Answer> lateAnswers;
   private @Nullable PublishedTopics topics;
   private long bytes;
 
@@ -55,6 +55,7 @@ public final class PublishAnswers {
       ChannelExecutor executor,
       int maxCount) {
     this.pacing = services.connections().pacing().publisher(mailbox, executor);
+    this.batcher = services.broker().batcher(new BatchOwner());
     this.mailbox = mailbox;
     this.gate = gate;
     this.maxBytes = services.limits().maxUnconfirmedBytes();
@@ -135,7 +136,7 @@ public final class PublishAnswers {
    * Sets the factory of answers for messages that were batched without an answer, and then have to
    * wait or are refused.
    */
-  public void lateAnswers(BiFunction<BrokerTopic, Message, Answer> source) {
+  public void lateAnswers(BiFunction<String, Message, Answer> source) {
     lateAnswers = source;
   }
 
@@ -171,6 +172,13 @@ public final class PublishAnswers {
     }
   }
 
+  /** Adds a QoS 0 message for which {@link PublishedTopics#unlessLight} has found no topic. */
+  public void batchLight(String topic, Message message) {
+    publishing = true;
+    batcher.addLight(topic, message);
+    publishing = false;
+  }
+
   /**
    * Adds a publish that the protocol answers itself; see {@link PublishBatcher#addAll}. It does not
    * count as unanswered here.
@@ -198,7 +206,7 @@ public final class PublishAnswers {
 
   private final class BatchOwner implements PublishBatcher.Owner {
     @Override
-    public PublishListener listenerFor(BrokerTopic topic, Message message) {
+    public PublishListener listenerFor(String topic, Message message) {
       Answer answer = Objects.requireNonNull(lateAnswers).apply(topic, message);
       track(answer);
       return answer;

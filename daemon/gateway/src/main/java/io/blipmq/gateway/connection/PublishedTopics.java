@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.PublisherCount;
 import io.netty.channel.Channel;
@@ -53,19 +54,48 @@ public final class PublishedTopics {
 
   /** Like {@link #topic}, for a protocol whose clients never resend a refused publish. */
   public BrokerTopic topicEvenInShutdown(String name, Access access) {
+    BrokerTopic known = recent(name, access);
+    return known != null ? known : use(checked(access).topicToPublish(name));
+  }
+
+  /**
+   * Like {@link #topic}, for a QoS 0 message without a confirmation. Returns null if the message
+   * goes to {@link PublishAnswers#batchLight}. A light topic counts no publishers.
+   */
+  public @Nullable BrokerTopic unlessLight(String name, Access access) {
+    services.refuseIfGoingDown();
+    return unlessLightEvenInShutdown(name, access);
+  }
+
+  /** Like {@link #unlessLight}, for a protocol whose clients never resend a refused publish. */
+  public @Nullable BrokerTopic unlessLightEvenInShutdown(String name, Access access) {
+    BrokerTopic known = recent(name, access);
+    if (known != null) {
+      return known;
+    }
+    BrokerTopic found = checked(access).topicUnlessLight(name);
+    return found == null ? null : use(found);
+  }
+
+  /** Counts a publish, and returns its topic if that was the last one too. */
+  private @Nullable BrokerTopic recent(String name, Access access) {
     client.publishes++;
-    BrokerTopic known = last;
     if (!access.equals(lastAccess)) {
-      known = null;
       last = null;
       lastAccess = access;
     }
-    if (known == null || known.deleted() || !known.name().equals(name)) {
-      known = RemoteCaller.broker(services, access, client).topicToPublish(name);
-      add(known);
-      last = known;
-    }
-    return known;
+    BrokerTopic known = last;
+    return known == null || known.deleted() || !known.name().equals(name) ? null : known;
+  }
+
+  private BrokerAccess checked(Access access) {
+    return RemoteCaller.broker(services, access, client);
+  }
+
+  private BrokerTopic use(BrokerTopic topic) {
+    add(topic);
+    last = topic;
+    return topic;
   }
 
   private void add(BrokerTopic topic) {

@@ -31,7 +31,7 @@ final class MessageFeed extends Feed {
   @Override
   protected boolean write(
       ByteBuf out, DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
-    int partitions = cursor.brokerTopic().partitions().size();
+    int partitions = cursor.partitionCount();
     long place = offset * partitions + cursor.partitionIndex();
     ServerBuffers.message(out, topicBits | (place & PLACE_MASK), message);
     return true;

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Routing;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Access;
@@ -44,10 +45,20 @@ final class PublishRequests {
       PublishHeader header = decoder.header(payload);
       inTurn = header.waits();
       check(header.atLeast());
-      BrokerTopic topic = topics.topic(decoder.topic(payload), access);
+      String name = decoder.topic(payload);
       List<Message> messages = access.sent(decoder.messages(payload));
       Message first = messages.getFirst();
       boolean unanswered = correlationId == 0 && first.qos() == QoS.AT_MOST_ONCE;
+      BrokerTopic topic =
+          unanswered && mayBeLight(header, messages)
+              ? topics.unlessLight(name, access)
+              : topics.topic(name, access);
+      if (topic == null) {
+        answers.batchOptions(header.atLeast(), deadlineNanos(header), header.routing());
+        batchWaits = inTurn;
+        messages.forEach(message -> answers.batchLight(name, message));
+        return;
+      }
       // A journal record has one sequence number, so numbered frames cannot share a record.
       if (messages.size() == 1
           && header.producer() == 0
@@ -65,6 +76,13 @@ final class PublishRequests {
     } catch (BlipException e) {
       answers.refuse(answer(correlationId, bytes, inTurn), e);
     }
+  }
+
+  /** Returns whether a frame's messages can be published one by one, to any partition. */
+  private static boolean mayBeLight(PublishHeader header, List<Message> messages) {
+    return header.producer() == 0
+        && (messages.size() == 1 || !header.unit())
+        && !(header.routing() instanceof Routing.ToPartition);
   }
 
   /** Publishes the batched messages. Call it before any other action, and after each read. */

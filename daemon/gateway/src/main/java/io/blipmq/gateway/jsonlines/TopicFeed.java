@@ -67,7 +67,7 @@ final class TopicFeed extends Feed {
     boolean mine =
         one ? isMine(message, offset) : offset >= end || !SendCommand.isUncached(message);
     if (mine) {
-      int partitions = cursor.brokerTopic().partitions().size();
+      int partitions = cursor.partitionCount();
       line(out, message, one, offset * partitions + cursor.partitionIndex());
     }
     return true;

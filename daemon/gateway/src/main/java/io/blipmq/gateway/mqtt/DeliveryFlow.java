@@ -272,7 +272,7 @@ final class DeliveryFlow {
     // For a single session, a new route costs less than fetching an old one from memory.
     return cursor.subscriptions() == 1
         ? known.to(topic, mayRead)
-        : peer.hub().routes().like(known, cursor.id(), topic, mayRead);
+        : peer.hub().routes().like(known, topic, mayRead);
   }
 
   // ---- delivering

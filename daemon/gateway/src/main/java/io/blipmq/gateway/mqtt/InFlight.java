@@ -14,7 +14,7 @@ final class InFlight {
   /** The message's position in the engine, which is never reused for another message. */
   record Place(int topic, int partition, long offset) {
     static Place of(DeliverySource cursor, long offset) {
-      return new Place(cursor.brokerTopic().id(), cursor.partitionIndex(), offset);
+      return new Place(cursor.topicId(), cursor.partitionIndex(), offset);
     }
   }
 

@@ -10,6 +10,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishAnswers;
+import io.blipmq.gateway.connection.PublishedTopics;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
@@ -58,7 +59,7 @@ final class PublishFlow {
     this.session = session;
     this.answers = peer.connection().answers();
     answers.lateAnswers(
-        (topic, message) -> new Answer(0, 0, message.size() + topic.name().length(), false));
+        (topic, message) -> new Answer(0, 0, message.size() + topic.length(), false));
   }
 
   void publish(ClientPacket.Publish publish) {
@@ -138,7 +139,12 @@ final class PublishFlow {
   private void handOver(
       ClientPacket.Publish publish, String topic, Session.@Nullable Incoming incoming) {
     try {
-      BrokerTopic target = peer.connection().published().topicEvenInShutdown(topic, peer.access());
+      boolean unanswered = publish.qos() == 0 && !publish.retain();
+      PublishedTopics topics = peer.connection().published();
+      BrokerTopic target =
+          unanswered
+              ? topics.unlessLightEvenInShutdown(topic, peer.access())
+              : topics.topicEvenInShutdown(topic, peer.access());
       // A retained message may later match a No Local subscription that does not exist yet.
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =
@@ -146,10 +152,11 @@ final class PublishFlow {
               .sent(
                   MessageMapping.message(
                       publish, noLocal ? session.pseudonym : null, readMillis()));
-      Answer answer =
-          publish.qos() == 0 && !publish.retain()
-              ? null
-              : new Answer(publish, topic, !target.isSubscribed());
+      if (target == null) {
+        answers.batchLight(topic, message);
+        return;
+      }
+      Answer answer = unanswered ? null : new Answer(publish, topic, !target.isSubscribed());
       if (answer == null || (incoming == null && !publish.retain())) {
         answers.batch(target, message, answer);
         return;

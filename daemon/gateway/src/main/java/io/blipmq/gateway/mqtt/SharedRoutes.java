@@ -14,13 +14,14 @@ final class SharedRoutes {
 
   private final @Nullable Route[] slots = new Route[SLOTS];
 
-  /** Returns a route with a sample's options, for the topic that has this cursor id. */
-  Route like(Route sample, int cursorId, String topic, boolean mayRead) {
-    Route route = slots[cursorId % SLOTS];
+  /** Returns a route with a sample's options, for a topic. */
+  Route like(Route sample, String topic, boolean mayRead) {
+    int slot = Math.floorMod(topic.hashCode(), SLOTS);
+    Route route = slots[slot];
     if (route == null || !route.isLike(sample, topic, mayRead)) {
       route = sample.to(topic, mayRead);
       if (route.utf8().length <= MAX_TOPIC_BYTES && route.identifiers().length <= 1) {
-        slots[cursorId % SLOTS] = route;
+        slots[slot] = route;
       }
     }
     return route;

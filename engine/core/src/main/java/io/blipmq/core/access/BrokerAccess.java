@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A view of the broker that checks one caller's permissions. Each method throws {@link
@@ -61,6 +62,16 @@ public final class BrokerAccess {
     caller.checkPublish(topic);
     admin.mirrored().checkPublish(topic);
     return registry.topic(topic);
+  }
+
+  /**
+   * Like {@link #topicToPublish}, for a QoS 0 message without a confirmation. Returns null if the
+   * message should go to {@link PublishBatcher#addLight}.
+   */
+  public @Nullable BrokerTopic topicUnlessLight(String topic) {
+    caller.checkPublish(topic);
+    admin.mirrored().checkPublish(topic);
+    return registry.topicUnlessLight(topic);
   }
 
   /** Publishes messages as one record to a topic's first partition. */
@@ -102,6 +113,16 @@ public final class BrokerAccess {
     Subscriber subscriber = Subscriber.open(registry, caller, request, ready);
     patterns.forEach(check::checkWildcards);
     return subscriber;
+  }
+
+  /** Like {@link #follow}, for a client that keeps a state for each cursor id. */
+  public Subscriber followByCursors(
+      List<String> patterns, SubscribeOptions options, Optional<String> after, Runnable ready) {
+    return registry.locked(() -> {
+      Subscriber subscriber = follow(patterns, options, after, ready);
+      registry.needCursorIds(subscriber.consumer().subscription());
+      return subscriber;
+    });
   }
 
   /** Like {@link #follow}, for a subscriber that cannot be cut off, and so has no bookmarks. */

@@ -6,10 +6,12 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
+import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,12 +33,15 @@ public final class PublishBatcher {
   /** The connection that publishes. */
   public interface Owner {
     /** Returns a listener for a message that was added without one, and must wait or is refused. */
-    PublishListener listenerFor(BrokerTopic topic, Message message);
+    PublishListener listenerFor(String topic, Message message);
 
     /** Called after each publication, whose listeners may already have been notified. */
     void published();
   }
 
+  private static final int MAX_LIGHT_MESSAGES = 256;
+
+  private final LightTopics light;
   private final Owner owner;
 
   /**
@@ -44,12 +49,18 @@ public final class PublishBatcher {
    */
   private @Nullable PublishBatch batch;
 
+  /** The publishes to light topics. Null while there are none, and always beside a batch. */
+  private @Nullable LightBatch lightBatch;
+
+  private record LightBatch(List<String> names, List<Message> messages) {}
+
   private boolean stopped;
   private Durability atLeast = Durability.MEMORY;
   private long deadlineNanos = Publication.DEADLINE_NANOS;
   private Routing routing = Routing.byKey();
 
-  public PublishBatcher(Owner owner) {
+  public PublishBatcher(LightTopics light, Owner owner) {
+    this.light = light;
     this.owner = owner;
   }
 
@@ -77,6 +88,22 @@ public final class PublishBatcher {
     if (listener != null) {
       open.endPublish(listener);
     }
+  }
+
+  /**
+   * Adds a QoS 0 publish without a listener, for which {@link BrokerAccess#topicUnlessLight} has
+   * found no topic. It may flush the earlier ones. The routing must not name a partition.
+   */
+  public void addLight(String topic, Message message) {
+    LightBatch open = lightBatch;
+    if (open == null || open.names.size() == MAX_LIGHT_MESSAGES) {
+      int size = open == null ? 1 : MAX_LIGHT_MESSAGES;
+      flush();
+      open = new LightBatch(new ArrayList<>(size), new ArrayList<>(size));
+      lightBatch = open;
+    }
+    open.names.add(topic);
+    open.messages.add(message);
   }
 
   /**
@@ -123,6 +150,11 @@ public final class PublishBatcher {
 
   /** Publishes the batch. */
   public void flush() {
+    LightBatch named = lightBatch;
+    if (named != null) {
+      lightBatch = null;
+      publishLight(named.names, named.messages);
+    }
     PublishBatch all = batch;
     if (all == null) {
       return;
@@ -139,6 +171,30 @@ public final class PublishBatcher {
     }
   }
 
+  private void publishLight(List<String> names, List<Message> messages) {
+    LightTopics.Batch all = light.batch(names, messages);
+    for (int at = 0; at < names.size() && !stopped; at++) {
+      at = all.publish(at);
+      if (at < names.size()) {
+        publishAwake(names.get(at), messages.get(at));
+      }
+    }
+  }
+
+  private void publishAwake(String name, Message message) {
+    Partition to;
+    try {
+      to = light.awake(name).partition(message, routing);
+    } catch (BlipException e) {
+      owner.listenerFor(name, message).refused(e.code(), String.valueOf(e.getMessage()));
+      owner.published();
+      return;
+    }
+    if (to.topic().publishAtOnce(to, message) < 0) {
+      publish(false, to, List.of(message), owner.listenerFor(name, message));
+    }
+  }
+
   private void publishWithoutListeners(PublishBatch all, int run) {
     Partition to = all.partition(run);
     BrokerTopic topic = to.topic();
@@ -150,7 +206,7 @@ public final class PublishBatcher {
     for (int i = from; i < end; i++) {
       Message message = all.message(i);
       if (topic.publishAtOnce(to, message) < 0) {
-        publish(all, to, List.of(message), owner.listenerFor(topic, message));
+        publish(all.runs() > 1, to, List.of(message), owner.listenerFor(topic.name(), message));
       }
     }
   }
@@ -164,7 +220,7 @@ public final class PublishBatcher {
     }
     if (end - first == 1 || !publishTogether(all, to, first, end)) {
       for (int i = first; i < end; i++) {
-        publish(all, to, all.copy(i, i + 1), all.listener(i));
+        publish(all.runs() > 1, to, all.copy(i, i + 1), all.listener(i));
       }
     }
     return end;
@@ -179,7 +235,7 @@ public final class PublishBatcher {
     }
     var each = new Listeners(listeners, ends);
     if (all.atomic) {
-      publish(all, to, all.copy(first, end), each);
+      publish(all.runs() > 1, to, all.copy(first, end), each);
       return true;
     }
     if (stopped || !to.topic().tryPublish(to, publication(all.copy(first, end)), each)) {
@@ -190,14 +246,14 @@ public final class PublishBatcher {
   }
 
   private void publish(
-      PublishBatch all, Partition to, List<Message> unit, PublishListener listener) {
+      boolean hasWaited, Partition to, List<Message> unit, PublishListener listener) {
     if (stopped) {
       return;
     }
     try {
       // A publish that has waited for other topics must not be refused for a deletion meanwhile.
       Partition current =
-          all.runs() > 1 && to.topic().deleted()
+          hasWaited && to.topic().deleted()
               ? to.topic().successor().partition(unit.getFirst(), routing)
               : to;
       current.topic().publish(current, publication(unit), listener);

@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.registry.TopicRegistry;
-import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.NumberedTopic;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -19,7 +19,7 @@ final class PlannedPositions {
   private final CRC32C checksum = new CRC32C();
 
   /** Adds the next topic, in the order of their names. */
-  void add(TopicEntry topic) {
+  void add(NumberedTopic topic) {
     // Without a journal, a restart gives the same serials to other names.
     checksum.update((topic.serial() + " " + topic.name() + "\0").getBytes(StandardCharsets.UTF_8));
   }
@@ -51,6 +51,8 @@ final class PlannedPositions {
     var now = new PlannedPositions();
     group.positions().topics().stream()
         .flatMap(name -> Stream.ofNullable(topics.entry(name)))
+        .filter(NumberedTopic.class::isInstance)
+        .map(NumberedTopic.class::cast)
         .forEach(now::add);
     return now.checksum.getValue();
   }

@@ -54,6 +54,7 @@ final class Previews {
     List<SeekPreview> previews = new ArrayList<>();
     List<Optional<Instant>> from = new ArrayList<>();
     var planned = new PlannedPositions();
+    subscription.positions().prepareSeek(to);
     for (String name : subscription.positions().topics()) {
       topics
           .resting()

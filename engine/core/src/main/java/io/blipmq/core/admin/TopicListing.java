@@ -7,6 +7,7 @@ import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LightEntry;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 import java.util.AbstractList;
@@ -53,9 +54,17 @@ public record TopicListing(Registry registry) {
             .reversed()
             .thenComparing(busy -> busy.topic().name());
     // A resting topic has no rate, so only the first of them can be among the result.
-    Stream<TopicEntry> resting = entries(prefix, "").limit(most).filter(TopicRow.class::isInstance);
+    Stream<TopicEntry> resting =
+        registry
+            .topics()
+            .entries(prefix, "", false)
+            .filter(topic -> isListed(topic, prefix))
+            .limit(most)
+            .filter(TopicRow.class::isInstance);
+    Stream<LightEntry> light = registry.topics().light().store().busiest(prefix, most).stream();
     return first(
-            Stream.concat(resting, awake(prefix)).map(topic -> new Busy(topic, rate(topic))),
+            Stream.concat(Stream.concat(resting, light), awake(prefix))
+                .map(topic -> new Busy(topic, rate(topic))),
             order,
             most)
         .map(Busy::topic);
@@ -76,7 +85,11 @@ public record TopicListing(Registry registry) {
   }
 
   private static double rate(TopicEntry entry) {
-    return entry instanceof BrokerTopic topic ? topic.messagesPerSecond() : 0;
+    return switch (entry) {
+      case BrokerTopic topic -> topic.messagesPerSecond();
+      case LightEntry light -> light.messagesPerSecond();
+      case TopicRow _ -> 0;
+    };
   }
 
   Stream<TopicEntry> entries(String prefix, String after) {
@@ -99,6 +112,7 @@ public record TopicListing(Registry registry) {
   TopicStats stats(TopicEntry entry) {
     return switch (entry) {
       case BrokerTopic topic -> stats(topic, registry.subscriptions().reading(topic.name()));
+      case LightEntry light -> light.stats();
       case TopicRow row ->
           row.stats(
               row.positions().stream()

@@ -8,6 +8,7 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.IndexingReader;
+import io.blipmq.core.topic.LightEntry;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 import java.util.ArrayList;
@@ -130,6 +131,7 @@ public final class TopicSummaries {
     return switch (registry.topics().entry(name)) {
       case null -> 0;
       case TopicRow row -> row.bytes();
+      case LightEntry light -> light.bytes();
       case BrokerTopic topic ->
           topic.partitions().stream().mapToLong(one -> one.bytes(one.first(), one.visible())).sum();
     };

@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.tail.TailEntry;
+import io.blipmq.core.delivery.tail.TailLink;
 import io.blipmq.core.topic.ArrivalClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,7 +140,7 @@ final class ArrivalMerge {
         move(this, 0, false);
         return;
       }
-      TailEntry next;
+      TailLink next;
       do {
         next = member.peek();
         if (next != null && next.isReadable()) {
@@ -148,7 +149,7 @@ final class ArrivalMerge {
           return;
         }
       } while (member.await());
-      boolean overtaken = next != null && isOvertaken(member, next);
+      boolean overtaken = next instanceof TailEntry entry && isOvertaken(member, entry);
       readable &= overtaken;
       // An entry that has become readable meanwhile must not be overtaken before its wake-up comes.
       move(
@@ -169,7 +170,7 @@ final class ArrivalMerge {
 
     @Override
     boolean isConfirmed() {
-      TailEntry next = member.peek();
+      TailLink next = member.peek();
       return next == null || next.arrival != arrival || next.isReadable();
     }
 

@@ -63,7 +63,7 @@ public record Bookmark(
     }
 
     static long source(DeliverySource cursor) {
-      return (long) cursor.brokerTopic().id() << Integer.SIZE | cursor.partitionIndex();
+      return (long) cursor.topicId() << Integer.SIZE | cursor.partitionIndex();
     }
 
     boolean isAfter(Mark other) {

@@ -8,6 +8,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.RowPosition;
+import org.jspecify.annotations.Nullable;
 
 /** Counts a cursor's deliveries and losses since the start. Guarded by the subscription's lock. */
 final class CursorCounters {
@@ -82,15 +83,23 @@ final class CursorCounters {
 
   /** Counts a message that ends undelivered, if its outcome has a counter. */
   void countPassedOver(Outcome outcome) {
-    switch (outcome) {
-      case EXPIRED -> {
-        expired++;
-        tell(DropReason.EXPIRED, 1);
-      }
-      case CAPACITY -> countDropped(DropReason.CAPACITY, 1);
-      case RETENTION -> countDropped(DropReason.RETENTION, 1);
-      default -> {}
+    DropReason reason = dropReason(outcome);
+    if (reason == DropReason.EXPIRED) {
+      expired++;
+      tell(reason, 1);
+    } else if (reason != null) {
+      countDropped(reason, 1);
     }
+  }
+
+  /** Returns the counter of a message that ends undelivered; null if it has none. */
+  static @Nullable DropReason dropReason(Outcome outcome) {
+    return switch (outcome) {
+      case EXPIRED -> DropReason.EXPIRED;
+      case CAPACITY -> DropReason.CAPACITY;
+      case RETENTION -> DropReason.RETENTION;
+      default -> null;
+    };
   }
 
   void countDropped(DropReason reason, long messages) {

@@ -243,6 +243,10 @@ final class Cursors {
   void seek(StartPosition position) {
     subscription.expandTails();
     visitAll(cursor -> new CursorSeek(cursor).seek(position));
+    if (!(position instanceof StartPosition.LastCommitted)) {
+      subscription.members().forEach(TailMember::skipLight);
+      subscription.dispatcher.checkTails();
+    }
   }
 
   private ReadPosition place(Partition partition, StartPosition start) {

@@ -5,7 +5,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.delivery.attempt.Holder;
-import io.blipmq.core.delivery.tail.TailEntry;
+import io.blipmq.core.delivery.tail.TailLink;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.Timeout;
 import java.util.List;
@@ -218,7 +218,7 @@ final class DeliveryAdmission {
         // Its cursors wait too, because messages keep their order.
         return Refusal.TURN;
       }
-      TailEntry next = member.peek();
+      TailLink next = member.peek();
       if (member.memberships.turn.isPaused()) {
         found = Refusal.MEMORY;
       } else if (member.parkedCount() > 0 || (next != null && next.isReadable())) {

@@ -6,10 +6,13 @@ import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.delivery.Bookmark.Replay;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Partition;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,6 +143,11 @@ final class GapDetector {
     }
   }
 
+  /** Notes that a wanted message of a light topic ends undelivered. */
+  void ended(Outcome outcome) {
+    add(Gap.certain(Objects.requireNonNull(reason(outcome))));
+  }
+
   /** A cursor can pass over such a message without asking whether it is finished. */
   private static boolean isOldAndFinished(OldPlace old, Cursor cursor, long from, long to) {
     Backlog backlog = cursor.backlog();
@@ -256,5 +264,19 @@ final class GapDetector {
     Gap gap = untold;
     untold = null;
     return gap != null && doubted ? Gap.possible(gap.reason()) : gap;
+  }
+
+  /** Notes a message that was delivered with a bookmark that reaches only {@code marked}. */
+  static void noteUnmarked(Subscription reader, DeliverySource source, long number, long marked) {
+    BrokerTopic topic = source.brokerTopic();
+    if (topic != null) {
+      topic.partitions().get(source.partitionIndex()).arrivals().deliveredUnmarked(number, marked);
+      return;
+    }
+    reader.services().arrivals().unmarkedLight().add(number, marked);
+    // The topic may have woken meanwhile, and has then copied those numbers.
+    reader
+        .partitionsOf(source.topic())
+        .forEach(one -> one.arrivals().deliveredUnmarked(number, marked));
   }
 }

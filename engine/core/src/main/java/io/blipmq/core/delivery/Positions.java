@@ -125,6 +125,14 @@ public final class Positions {
     }
   }
 
+  /** Makes {@link #topics} include every topic in which a seek to this position would move. */
+  public void prepareSeek(StartPosition position) {
+    if (!(position instanceof StartPosition.Latest
+        || position instanceof StartPosition.LastCommitted)) {
+      whileNoneRests(() -> subscription.resting.rows.wakeAll(subscription));
+    }
+  }
+
   /** Moves in every topic, and forgets the messages in flight. */
   public void seek(StartPosition position) {
     if (position instanceof StartPosition.LastCommitted) {
@@ -133,7 +141,7 @@ public final class Positions {
     }
     RestingPositions.Rows rows = subscription.resting.rows;
     whileNoneRests(() -> {
-      if (!subscription.named() && !(position instanceof StartPosition.Latest)) {
+      if (!(position instanceof StartPosition.Latest)) {
         rows.wakeAll(subscription);
       }
       lock.run(() -> {

@@ -60,7 +60,7 @@ public final class RestingPositions extends Timeout {
     /** Moves a subscription's position in a row. Requires the registry lock. */
     void seek(int topic, Subscription subscription, StartPosition to);
 
-    /** Wakes all topics that a subscription without a name reads. Requires the registry lock. */
+    /** Wakes the topics in which a subscription has no position. Requires the registry lock. */
     void wakeAll(Subscription subscription);
 
     /** Runs an action while a topic, if it exists, is awake. */

@@ -280,8 +280,8 @@ public final class SubscriberState {
         if (unmarked != null) {
           unmarked.add(mark);
         }
-        var partition = cursor.brokerTopic().partitions().get(cursor.partitionIndex());
-        partition.arrivals().deliveredUnmarked(mark.number(), finished.max(passed).number());
+        GapDetector.noteUnmarked(
+            subscription, cursor, mark.number(), finished.max(passed).number());
       }
     }
 

@@ -563,6 +563,8 @@ public final class Subscription {
             .behind()
             .map(pair -> PairFigures.of(pair, 0))
             .forEach(one -> one.counters().countDropped(DropReason.MEMORY, one.position().lag()));
+        tails.members.forEach(
+            one -> services.tally().dropped(DropReason.MEMORY, one.unreadLight()));
       }
     });
   }

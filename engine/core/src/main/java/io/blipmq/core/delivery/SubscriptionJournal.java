@@ -12,8 +12,8 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.UnloggedTail;
 import io.blipmq.core.topic.table.Table;
@@ -275,7 +275,7 @@ public final class SubscriptionJournal {
    * Appends the position in a topic that was resting at {@link #checkpoint(Consumer)}. Requires the
    * registry lock.
    */
-  public void checkpoint(TopicEntry entry, Consumer<LogRecord> log) {
+  public void checkpoint(NumberedTopic entry, Consumer<LogRecord> log) {
     lock.run(() -> {
       switch (entry) {
         case TopicRow row -> resting.append(row, log);

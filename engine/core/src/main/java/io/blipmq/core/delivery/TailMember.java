@@ -2,12 +2,16 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.delivery.tail.LightMessage;
 import io.blipmq.core.delivery.tail.Tail;
 import io.blipmq.core.delivery.tail.TailEntry;
+import io.blipmq.core.delivery.tail.TailLink;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.delivery.tail.TailPosition;
 import io.blipmq.core.port.Blocking;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.DeliverySource;
+import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.MemoryPressure;
 
 /**
@@ -49,18 +53,15 @@ final class TailMember extends TailPosition {
       return 0;
     }
     int taken = 0;
-    for (TailEntry entry = peek(); taken < max && entry != null; entry = peek()) {
+    for (TailLink entry = peek(); taken < max && entry != null; entry = peek()) {
       if (entry.arrival > merge.limit()) {
         break;
       }
-      if (!entry.isReadable()) {
-        if (merge.isOvertaken(this, entry) && handOver(entry)) {
-          Blocking.reached(TailPath.OVERTOOK_IN_TAIL);
-        }
-        break;
-      }
       Step step =
-          entry.journaled && merge.isOvertaking() ? Step.STOP : offer(entry, consumer, sink);
+          switch (entry) {
+            case TailEntry own -> step(own, consumer, sink, merge);
+            case LightMessage light -> offer(light, consumer, sink);
+          };
       if (step == Step.STOP) {
         break;
       }
@@ -91,6 +92,48 @@ final class TailMember extends TailPosition {
     STOP
   }
 
+  private Step step(
+      TailEntry entry, ConsumerState consumer, DeliverySink sink, ArrivalMerge merge) {
+    if (!entry.isReadable()) {
+      if (merge.isOvertaken(this, entry) && handOver(entry)) {
+        Blocking.reached(TailPath.OVERTOOK_IN_TAIL);
+      }
+      return Step.STOP;
+    }
+    return entry.journaled && merge.isOvertaking() ? Step.STOP : offer(entry, consumer, sink);
+  }
+
+  private Step offer(LightMessage light, ConsumerState consumer, DeliverySink sink) {
+    Message message = light.message(light.offset);
+    if (!subscription.wants(false, message)) {
+      return Step.FILTERED;
+    }
+    Outcome ended = light.whyEnded();
+    if (ended != null) {
+      missed(ended);
+      return Step.FILTERED;
+    }
+    memberships.offeredArrival = light.arrival;
+    if (!send(light, light.offset, QoS.AT_MOST_ONCE, message, consumer, sink)) {
+      return Step.STOP;
+    }
+    Blocking.reached(TailPath.DELIVERED_LIGHT);
+    return Step.DELIVERED;
+  }
+
+  /** Counts and tells the loss of a light message, which a rule of its woken topic has ended. */
+  private void missed(Outcome outcome) {
+    Blocking.reached(TailPath.ENDED_LIGHT);
+    DropReason reason = CursorCounters.dropReason(outcome);
+    if (reason != null) {
+      subscription.services().tally().dropped(reason, 1);
+    }
+    SubscriberState state = subscription.subscriber;
+    if (state != null) {
+      state.gaps.ended(outcome);
+    }
+  }
+
   private Step offer(TailEntry entry, ConsumerState consumer, DeliverySink sink) {
     TailPartition source = entry.source;
     long offset = offsetIn(entry);
@@ -111,14 +154,10 @@ final class TailMember extends TailPosition {
       memberships.turn.pause(Refusal.MEMORY);
       return Step.STOP;
     }
-    DeliverySource named = cursors.named(source);
     memberships.offeredArrival = entry.arrival;
-    if (!admits(consumer, message.size()) || !sink.accept(named, offset, 1, qos, message)) {
-      refused = true;
+    if (!send(cursors.named(source), offset, qos, message, consumer, sink)) {
       return Step.STOP;
     }
-    consumer.role.took(message.size(), qos);
-    subscription.admission.delivered();
     source.countDelivered();
     if (settles) {
       window.add(this, source, consumer, new TailWindow.Unsettled(offset, message, deadline));
@@ -126,6 +165,21 @@ final class TailMember extends TailPosition {
       cursors.counters.countDelivered(source);
     }
     return Step.DELIVERED;
+  }
+
+  private boolean send(
+      DeliverySource source,
+      long offset,
+      QoS qos,
+      Message message,
+      ConsumerState consumer,
+      DeliverySink sink) {
+    refused = !admits(consumer, message.size()) || !sink.accept(source, offset, 1, qos, message);
+    if (!refused) {
+      consumer.role.took(message.size(), qos);
+      subscription.admission.delivered();
+    }
+    return !refused;
   }
 
   /** Returns when its first unread message in a partition became visible; 0 if that is unknown. */

@@ -3,6 +3,8 @@ package io.blipmq.core.delivery;
 /** The changes between a tail and cursors, which a simulation must all reach. */
 public enum TailPath {
   DELIVERED_FROM_TAIL,
+  DELIVERED_LIGHT,
+  ENDED_LIGHT,
   TOOK_CURSOR,
   RETURNED_CURSOR,
   PARKED,

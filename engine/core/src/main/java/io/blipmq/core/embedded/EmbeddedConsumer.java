@@ -31,6 +31,7 @@ import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.runtime.Callbacks;
 import io.blipmq.core.runtime.Timeout;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import java.time.Duration;
 import java.util.Collection;
@@ -408,9 +409,10 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("lock")
   public boolean accept(DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
     boolean settled = qos == QoS.AT_MOST_ONCE;
+    BrokerTopic topic = cursor.brokerTopic();
     if (!gaps.isEmpty()
         || (wanted <= 0
-            && (!(settled || prefetchesAll) || cursor.brokerTopic().expires(message)))) {
+            && (!(settled || prefetchesAll) || (topic != null && topic.expires(message))))) {
       return false;
     }
     wanted--;

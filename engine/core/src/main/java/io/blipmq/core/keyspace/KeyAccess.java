@@ -5,6 +5,8 @@ import io.blipmq.core.admin.Caller;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LightEntry;
+import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 
 /** A key of any type, for a caller that may publish to it or read it. Any thread. */
@@ -39,9 +41,12 @@ public final class KeyAccess {
       return Type.LIST;
     }
     // SCAN asks for every key, and must not wake all topics.
-    TopicRow row = keys.broker.findResting(key).orElse(null);
-    if (row != null) {
+    TopicEntry entry = keys.broker.findEntry(key).orElse(null);
+    if (entry instanceof TopicRow row) {
       return row.first() < row.endOffset() ? Type.STREAM : Type.NONE;
+    }
+    if (entry instanceof LightEntry light) {
+      return light.first() < light.endOffset() ? Type.STREAM : Type.NONE;
     }
     if (keys.streams().holds(key)) {
       return Type.STREAM;

@@ -13,11 +13,12 @@ import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LightEntry;
 import io.blipmq.core.topic.Missed;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionArrivals;
 import io.blipmq.core.topic.Removal;
-import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.table.Table;
 import java.nio.ByteBuffer;
@@ -197,7 +198,7 @@ public final class Epochs {
   }
 
   /** Notes that a topic is being deleted. */
-  void deleted(TopicEntry entry) {
+  void deleted(NumberedTopic entry) {
     if (!inUse) {
       return;
     }
@@ -212,6 +213,17 @@ public final class Epochs {
               true,
               false);
       case BrokerTopic topic -> add(topic, false);
+    }
+  }
+
+  /** Notes that a light topic is being deleted. */
+  void deleted(LightEntry entry, Removal removal) {
+    opening.removing(entry, false);
+    if (inUse) {
+      boolean whole = !clock.unmarkedLight().mayHave(removal.arrival(), removal.arrival());
+      synchronized (this) {
+        removed.add(entry.name(), removal, whole, false, true);
+      }
     }
   }
 

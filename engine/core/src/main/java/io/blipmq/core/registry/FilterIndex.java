@@ -27,6 +27,9 @@ final class FilterIndex {
 
   private final FilterShapes shapes = new FilterShapes();
 
+  /** Rises whenever a filter is added, removed or shared. */
+  private long version;
+
   FilterIndex(MemoryBudget budget) {
     this.budget = budget;
   }
@@ -40,6 +43,15 @@ final class FilterIndex {
     return filters.getOrDefault(subscription, Set.of());
   }
 
+  long version() {
+    return version;
+  }
+
+  /** Returns distinct filters that match a topic, including all that subscriptions have. */
+  List<String> candidates(String topic) {
+    return shapes.candidates(topic);
+  }
+
   /** Adds a filter; false if the subscription has it. */
   boolean add(Subscription subscription, String filter) {
     boolean added =
@@ -48,6 +60,7 @@ final class FilterIndex {
       budget.state().take(bytes(filter), subscription.identity().passive());
       readers.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
       shapes.add(filter);
+      version++;
     }
     return added;
   }
@@ -60,6 +73,7 @@ final class FilterIndex {
     }
     budget.state().take(-bytes(filter), subscription.identity().passive());
     shapes.remove(filter);
+    version++;
     remove(readers, subscription, filter);
     remove(sharing, subscription, filter);
     return true;
@@ -77,6 +91,7 @@ final class FilterIndex {
 
   /** Notes that a tail serves one of a subscription's filters. */
   void share(Subscription subscription, String filter) {
+    version++;
     sharing.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
     remove(readers, subscription, filter);
   }

@@ -4,9 +4,9 @@ import io.blipmq.api.TopicName;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +17,37 @@ import org.jspecify.annotations.Nullable;
  * looks that filter up in its own map. Thousands of filters usually have a handful of shapes.
  */
 public final class FilterShapes {
-  /** How many filters have each shape; filters without wildcards are not counted. */
-  private final Map<Shape, Integer> shapes = new ConcurrentHashMap<>(2);
+  /** The shapes of the filters with wildcards. Guarded by this object. */
+  private final Map<Shape, Family> families = new HashMap<>(2);
+
+  /** A copy of them, for readers. */
+  private volatile Family[] all = {};
+
+  /** The filters of one shape. */
+  private static final class Family {
+    final Shape shape;
+    int count;
+
+    /** The last result. Most topics have the same one, whose hash is then known too. */
+    @Nullable String last;
+
+    Family(Shape shape) {
+      this.shape = shape;
+    }
+
+    @Nullable String filter(String topic) {
+      String known = last;
+      if (known != null && TopicName.matches(known, topic)) {
+        return known;
+      }
+      String filter = shape.filter(topic);
+      // A topic that is itself a pattern would give a filter of another shape.
+      if (filter != null && !TopicName.isPattern(topic)) {
+        last = filter;
+      }
+      return filter;
+    }
+  }
 
   /**
    * The positions of a filter's wildcards.
@@ -62,28 +91,32 @@ public final class FilterShapes {
   }
 
   /** Counts a filter that the caller has added to its map. */
-  public void add(String filter) {
-    if (TopicName.isPattern(filter)) {
-      shapes.merge(Shape.of(filter), 1, Integer::sum);
+  public synchronized void add(String filter) {
+    if (TopicName.isPattern(filter)
+        && families.computeIfAbsent(Shape.of(filter), Family::new).count++ == 0) {
+      all = families.values().toArray(Family[]::new);
     }
   }
 
   /** Stops counting a filter that the caller has removed from its map. */
-  public void remove(String filter) {
-    if (TopicName.isPattern(filter)) {
-      shapes.computeIfPresent(Shape.of(filter), (shape, count) -> count == 1 ? null : count - 1);
+  public synchronized void remove(String filter) {
+    Family family = TopicName.isPattern(filter) ? families.get(Shape.of(filter)) : null;
+    if (family != null && --family.count == 0) {
+      families.remove(family.shape);
+      all = families.values().toArray(Family[]::new);
     }
   }
 
   /** Returns distinct filters that match a topic, including every added filter that matches it. */
   public List<String> candidates(String topic) {
-    if (shapes.isEmpty()) {
+    Family[] known = all;
+    if (known.length == 0) {
       return List.of(topic);
     }
-    List<String> candidates = new ArrayList<>();
+    List<String> candidates = new ArrayList<>(known.length + 1);
     candidates.add(topic);
-    for (Shape shape : shapes.keySet()) {
-      String filter = shape.filter(topic);
+    for (Family family : known) {
+      String filter = family.filter(topic);
       if (filter != null) {
         candidates.add(filter);
       }

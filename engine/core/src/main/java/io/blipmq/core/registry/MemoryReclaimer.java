@@ -91,6 +91,7 @@ public final class MemoryReclaimer implements Reclaimer {
   /** The stages of a pass, in order. Several of them make up a {@link Step}. */
   public enum Stage {
     HISTORY,
+    LIGHT_TOPICS,
     DIVIDED_CHUNKS,
     JOURNALED_RETENTION,
     TAILS,
@@ -304,6 +305,7 @@ public final class MemoryReclaimer implements Reclaimer {
     Pass(long markBytes, boolean atLimit) {
       goalBytes = markBytes - passBytes();
       add(Stage.HISTORY, () -> idle(Idle.HISTORY, Step.HISTORY, 0));
+      add(Stage.LIGHT_TOPICS, () -> this::evictLight);
       add(
           Stage.DIVIDED_CHUNKS,
           () -> each(survey.partitions(), MemoryEviction::divideBehindReaders));
@@ -409,6 +411,12 @@ public final class MemoryReclaimer implements Reclaimer {
             long bytes = new OfflineSession(one).evict(mayLose);
             count(Step.JOURNALED, bytes, new Holder("", one.name()));
           });
+    }
+
+    private boolean evictLight() {
+      long bytes = registry.reclaimFromLightTopics();
+      count(Step.HISTORY, bytes, new Holder("", ""));
+      return bytes > 0;
     }
 
     private void evictUnused(MemoryEviction partition) {

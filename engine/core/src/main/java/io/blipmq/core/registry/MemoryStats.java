@@ -49,8 +49,8 @@ public record MemoryStats(
   /** Visits every topic and subscription. Any thread. */
   public static MemoryStats of(Registry registry) {
     MemoryBudget budget = registry.services().budget();
-    long history = 0;
-    long messages = 0;
+    long history = registry.topics().light().store().bytes();
+    long messages = history;
     for (BrokerTopic topic : registry.topics().all()) {
       for (Partition partition : topic.partitions()) {
         long bytes = partition.memoryEviction().usage().bytes();

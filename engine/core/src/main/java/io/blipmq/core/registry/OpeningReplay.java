@@ -5,6 +5,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LightEntry;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Removal;
 import io.blipmq.core.topic.TopicEntry;
@@ -54,6 +55,10 @@ public final class OpeningReplay {
     missed =
         switch (entry) {
           case TopicRow row -> row.first() < row.endOffset() && reads(row);
+          case LightEntry light ->
+              light.first() < light.endOffset()
+                  && !(start instanceof StartPosition.Offset at
+                      && at.offset() >= light.endOffset());
           case BrokerTopic topic ->
               topic.partitions().stream().anyMatch(one -> reads(one, memoryOnly));
         };

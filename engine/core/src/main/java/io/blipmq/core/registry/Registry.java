@@ -187,6 +187,15 @@ public final class Registry {
     return topic != null ? topic : firstUse(name, config.createTopics());
   }
 
+  /** Like {@link #topic}, but returns null if a QoS 0 message may go to a light topic. */
+  public @Nullable BrokerTopic topicUnlessLight(String name) {
+    refusePublishToOwn(name);
+    BrokerTopic topic = topics.awake(name).orElse(null);
+    return topic != null || topics.light().isInUse()
+        ? topic
+        : firstUse(name, config.createTopics());
+  }
+
   private static void refusePublishToOwn(String name) {
     if (name.startsWith("$")) {
       throw new BlipException.NotPermitted(
@@ -284,16 +293,32 @@ public final class Registry {
 
   /** Ends passive readers if messages need their memory. Gives up if the lock stays busy. */
   void reclaimFromPassiveReaders() {
-    Supplier<Boolean> makeRoom =
-        () -> {
-          passiveReaders.makeRoomForMessages();
-          return true;
-        };
+    if (services.budget().state().hasLentTooMuch()) {
+      reclaim(passiveReaders::makeRoomForMessages);
+    }
+  }
+
+  /** Frees some memory of light topics, and returns how much. Gives up if the lock stays busy. */
+  long reclaimFromLightTopics() {
+    LightStore store = topics.light().store();
+    long[] freed = {0};
+    // The holder of the lock may be waking one of them.
+    if (store.size() > 0 && !registryLock.isHeldByCurrentThread()) {
+      reclaim(() -> freed[0] = store.giveWay());
+    }
+    return freed[0];
+  }
+
+  private void reclaim(Runnable action) {
     try {
       // A publisher may hold a lock that the holder of the registry lock is waiting for.
-      if (services.budget().state().hasLentTooMuch()
-          && registryLock.tryLock(RECLAIM_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
-        Callbacks.unlockAfter(registryLock, makeRoom);
+      if (registryLock.tryLock(RECLAIM_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+        Callbacks.unlockAfter(
+            registryLock,
+            () -> {
+              action.run();
+              return true;
+            });
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -344,6 +369,11 @@ public final class Registry {
           if (group.isEmpty() && replays) {
             topics.resting().wake(pattern, 0);
           }
+          boolean atLatest =
+              options.start().filter(StartPosition.Latest.class::isInstance).isPresent();
+          if (!pattern.isEmpty() && (replays || (group.isPresent() && !atLatest))) {
+            topics.light().wake(pattern, 0);
+          }
           return subscriptions.create(pattern, group, options, settings, manner);
         };
     boolean unread = topics.awaitsReader(pattern);
@@ -356,13 +386,18 @@ public final class Registry {
    * RestingTopics#wake(String, long)}. Under the registry lock.
    */
   public void wake(Collection<String> patterns, long fromArrival) {
-    if (topics.rows().size() == 0) {
-      return;
+    if (topics.rows().size() > 0) {
+      expiry.withRoom(() -> {
+        patterns.forEach(pattern -> topics.resting().wake(pattern, fromArrival));
+        return patterns;
+      });
     }
-    expiry.withRoom(() -> {
-      patterns.forEach(pattern -> topics.resting().wake(pattern, fromArrival));
-      return patterns;
-    });
+    patterns.forEach(pattern -> topics.light().wake(pattern, fromArrival));
+  }
+
+  /** Keeps the topics of a subscription awake, so that each has a cursor id. Under the lock. */
+  public void needCursorIds(Subscription subscription) {
+    subscriptions.tails().needIds(subscription);
   }
 
   /**

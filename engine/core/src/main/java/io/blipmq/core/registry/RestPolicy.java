@@ -65,6 +65,11 @@ final class RestPolicy {
     replaying = false;
   }
 
+  /** Returns whether so many topics are awake that further ones should be cheap. Any thread. */
+  boolean hasCrowd() {
+    return registry.topics().all().size() > crowd;
+  }
+
   private boolean isCrowded() {
     long most = replaying ? 2L * tooMany : crowd;
     return registry.services().journaled() && registry.topics().all().size() > most;

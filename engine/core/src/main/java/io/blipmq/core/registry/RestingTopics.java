@@ -117,7 +117,12 @@ public final class RestingTopics {
     return changing > 0;
   }
 
-  private <T> T change(Supplier<T> action) {
+  /** Returns whether a caller needs a topic to stay awake. Ask after closing it. */
+  boolean isHeld(String name) {
+    return held.containsKey(name);
+  }
+
+  <T extends @Nullable Object> T change(Supplier<T> action) {
     changing++;
     try {
       return action.get();
@@ -222,7 +227,7 @@ public final class RestingTopics {
    */
   private @Nullable List<RowPosition> takePositions(
       BrokerTopic topic, TopicRow row, List<RestingCursor> cursors, Urgency urgency) {
-    if (held.containsKey(topic.name())) {
+    if (isHeld(topic.name())) {
       return null;
     }
     List<RowPosition> positions = new ArrayList<>(cursors.size());

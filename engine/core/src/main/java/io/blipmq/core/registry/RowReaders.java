@@ -11,6 +11,7 @@ import io.blipmq.core.topic.TopicRow;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -194,7 +195,12 @@ public final class RowReaders implements RestingPositions.Rows {
 
   @Override
   public void wakeAll(Subscription subscription) {
-    registry.wake(registry.subscriptions().filters(subscription), 0);
+    Set<String> filters = registry.subscriptions().filters(subscription);
+    if (subscription.named()) {
+      filters.forEach(filter -> topics.light().wake(filter, 0));
+    } else {
+      registry.wake(filters, 0);
+    }
   }
 
   @Override

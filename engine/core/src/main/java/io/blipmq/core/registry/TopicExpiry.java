@@ -129,6 +129,11 @@ public final class TopicExpiry {
     finishing = true;
   }
 
+  /** See {@link RestPolicy#hasCrowd}. */
+  boolean hasCrowd() {
+    return rests.hasCrowd();
+  }
+
   boolean isRecovering() {
     return recovering;
   }
@@ -361,6 +366,7 @@ public final class TopicExpiry {
       registry.locked(() -> turn(budget.isFull() ? Urgency.FULL : Urgency.NONE));
     }
     rows.round();
+    topics.light().store().round();
   }
 
   /** Requests the eviction of the messages before an offset, to free log space. Any thread. */
@@ -409,6 +415,9 @@ public final class TopicExpiry {
 
   private boolean expireIfDue(Watched one, Urgency urgency) {
     BrokerTopic topic = one.topic;
+    if (topics.light().takeBack(topic)) {
+      return true;
+    }
     Partition partition = partition(topic);
     long end = partition.visible();
     if (end != one.end) {

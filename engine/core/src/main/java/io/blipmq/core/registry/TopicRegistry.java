@@ -14,7 +14,11 @@ import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayStore;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LightEntry;
+import io.blipmq.core.topic.LightState;
+import io.blipmq.core.topic.LightTopic;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PatternScan;
 import io.blipmq.core.topic.TopicEntry;
@@ -65,6 +69,8 @@ public final class TopicRegistry {
   private final RestingTopics resting;
   private final RowReaders rowReaders;
   private final RowExpiry rowExpiry;
+  private final LightStore lightStore;
+  private final LightTopics light;
   private final OffsetFloors floors = new OffsetFloors();
   private final Registry registry;
   private final EngineServices services;
@@ -91,6 +97,8 @@ public final class TopicRegistry {
     this.resting = new RestingTopics(registry, this);
     this.rowReaders = new RowReaders(registry, this);
     this.rowExpiry = new RowExpiry(registry, this);
+    this.lightStore = new LightStore(registry, rows, rules.defaultRetention());
+    this.light = new LightTopics(registry, this, rules, lightStore);
   }
 
   /** Returns a topic, and wakes it if it rests. It then stays awake for a while. */
@@ -107,7 +115,7 @@ public final class TopicRegistry {
     return switch (entry(name)) {
       case null -> null;
       case BrokerTopic topic -> topic;
-      case TopicRow row ->
+      case TopicRow _, LightEntry _ ->
           registry.<@Nullable BrokerTopic>locked(() -> woken(() -> entry(name), true));
     };
   }
@@ -123,12 +131,20 @@ public final class TopicRegistry {
       case null -> null;
       case BrokerTopic topic -> topic;
       case TopicRow row -> {
-        if (mayRefuse && !services.budget().state().hasRoomToWake()) {
-          services.budget().state().check(PARTITION_BYTES, "topic " + row.name());
-        }
+        checkRoomToWake(row, mayRefuse);
         yield resting.wake(row, null, false);
       }
+      case LightEntry entry -> {
+        checkRoomToWake(entry, mayRefuse);
+        yield light.wake(entry.name());
+      }
     };
+  }
+
+  private void checkRoomToWake(TopicEntry topic, boolean mayRefuse) {
+    if (mayRefuse && !services.budget().state().hasRoomToWake()) {
+      services.budget().state().check(PARTITION_BYTES, "topic " + topic.name());
+    }
   }
 
   public BrokerTopic require(String name) {
@@ -141,16 +157,25 @@ public final class TopicRegistry {
 
   public @Nullable TopicEntry entry(String name) {
     BrokerTopic topic = awake.get(name);
-    if (topic != null || !hasRested) {
+    if (topic != null) {
       return topic;
     }
     synchronized (rows) {
+      LightTable.Row row = lightStore.find(name);
+      if (row != null) {
+        return row.topic.entry();
+      }
       topic = awake.get(name);
-      return topic != null ? topic : rows.get(name);
+      return topic != null || !hasRested ? topic : rows.get(name);
     }
   }
 
-  public @Nullable TopicEntry entry(int id) {
+  /** Returns whether a topic of that name is awake or rests. Requires the registry lock. */
+  boolean hasNumber(String name) {
+    return awake.containsKey(name) || (hasRested && rows.get(name) != null);
+  }
+
+  public @Nullable NumberedTopic entry(int id) {
     BrokerTopic topic = byId.get(id);
     if (topic != null || !hasRested) {
       return topic;
@@ -186,22 +211,30 @@ public final class TopicRegistry {
 
   /** Returns the topics with a prefix that come after a name, ordered by name. */
   public Stream<TopicEntry> entries(String prefix, String after) {
+    return entries(prefix, after, true);
+  }
+
+  /** Like {@link #entries(String, String)}. Without the light topics, it need not sort them. */
+  public Stream<TopicEntry> entries(String prefix, String after, boolean withLight) {
     String first = after.compareTo(prefix) >= 0 ? after + '\0' : prefix;
     return Stream.iterate(
-            ceiling(first),
+            ceiling(first, withLight),
             entry -> entry != null && entry.name().startsWith(prefix),
-            entry -> ceiling(Objects.requireNonNull(entry).name() + '\0'))
+            entry -> ceiling(Objects.requireNonNull(entry).name() + '\0', withLight))
         .map(Objects::requireNonNull);
   }
 
-  private @Nullable TopicEntry ceiling(String name) {
+  private @Nullable TopicEntry ceiling(String name, boolean withLight) {
     synchronized (rows) {
       Map.Entry<String, BrokerTopic> topic = sorted.ceilingEntry(name);
-      TopicRow row = rows.ceiling(name);
-      return topic == null || (row != null && row.name().compareTo(topic.getKey()) < 0)
-          ? row
-          : topic.getValue();
+      TopicEntry numbered = earlier(topic == null ? null : topic.getValue(), rows.ceiling(name));
+      return withLight ? earlier(numbered, lightStore.ceiling(name)) : numbered;
     }
+  }
+
+  private static @Nullable TopicEntry earlier(
+      @Nullable TopicEntry one, @Nullable TopicEntry other) {
+    return one == null || (other != null && other.name().compareTo(one.name()) < 0) ? other : one;
   }
 
   /** Returns the awake topics with a prefix, ordered by name. */
@@ -225,11 +258,15 @@ public final class TopicRegistry {
 
   /** Returns the number of topics, without the system topics. */
   public int count() {
-    return size() - system.get();
+    return size() + lightStore.size() - system.get();
   }
 
   /** Returns the messages published since the start, including those to deleted topics. */
-  public synchronized long published() {
+  public long published() {
+    return lightStore.published() + publishedToNumbered();
+  }
+
+  private synchronized long publishedToNumbered() {
     long published = publishedToGone;
     for (BrokerTopic topic : all()) {
       published += topic.publishedSinceStart();
@@ -293,7 +330,7 @@ public final class TopicRegistry {
   BrokerTopic create(String name, TopicOptions options, TopicOrigin origin) {
     TopicName.check(name);
     log.ifPresent(RetryingLog::refuseIfOwed);
-    long serial = numbering.topics().next(id -> byId.containsKey(id) || rows.has(id));
+    long serial = nextSerial();
     Collection<Subscription> readers = registry.subscriptions().readingWithCursors(name);
     TailRegistry.Matches matches = tails().matches(name);
     long cursors = 0;
@@ -321,6 +358,10 @@ public final class TopicRegistry {
     record(topic, created);
     open(topic, matches, readers, new StartPosition.Earliest(), () -> put(topic, true));
     return topic;
+  }
+
+  private long nextSerial() {
+    return numbering.topics().next(id -> byId.containsKey(id) || rows.has(id));
   }
 
   private TailRegistry tails() {
@@ -386,6 +427,10 @@ public final class TopicRegistry {
 
   /** Deletes a topic. Under the registry lock. */
   public void delete(BrokerTopic topic) {
+    LightTopic before = topic.light();
+    if (before != null) {
+      before.left(Long.MAX_VALUE);
+    }
     retire(topic, 0);
   }
 
@@ -393,13 +438,19 @@ public final class TopicRegistry {
    * Deletes a topic, and notes the offset at which a new topic with its name continues. Requires
    * the registry lock.
    */
-  void retire(TopicEntry entry, long nextOffset) {
+  void retire(NumberedTopic entry, long nextOffset) {
     epochs.opening().removing(entry, false);
+    unnumber(entry, nextOffset, () -> remove(entry));
+    epochs.deleted(entry);
+  }
+
+  /** Takes a topic out of the journal and its readers; {@code remove} takes it out of the maps. */
+  private void unnumber(NumberedTopic entry, long nextOffset, Runnable remove) {
     if (entry instanceof BrokerTopic topic) {
       tails().remove(topic);
     }
     floors.raise(entry.name(), nextOffset);
-    remove(entry);
+    remove.run();
     record(entry, new LogRecord.TopicDeleted(entry.id(), nextOffset));
     if (entry instanceof BrokerTopic topic) {
       topic.delete();
@@ -407,7 +458,6 @@ public final class TopicRegistry {
     }
     numbering.retireOffsets(entry.endOffset());
     numbering.topics().avoid(entry.id());
-    epochs.deleted(entry);
   }
 
   private void record(TopicEntry topic, LogRecord change) {
@@ -482,11 +532,69 @@ public final class TopicRegistry {
         });
   }
 
+  // ---- light topics, under the registry lock
+
+  public LightTopics light() {
+    return light;
+  }
+
+  /**
+   * Replaces a light topic with an awake one. Its readers with cursors have come since its last
+   * message, so they start at its end. Returns null if no number of the first lap is left.
+   */
+  @Nullable BrokerTopic wake(LightTable.Row row) {
+    long serial = nextSerial();
+    if (Serials.lap(serial) > 0) {
+      return null;
+    }
+    numbering.topics().reach(serial);
+    String name = row.topic.name();
+    var created =
+        new LogRecord.TopicCreated(
+            Serials.number(serial),
+            name,
+            TopicOptions.defaults(),
+            TopicOrigin.IMPLICIT,
+            row.topic.firstOffset(),
+            0);
+    var topic = new BrokerTopic(created, rules);
+    topic.wake(row.topic, row.heard);
+    record(topic, created);
+    open(
+        topic,
+        tails().matches(name),
+        registry.subscriptions().readingWithCursors(name),
+        new StartPosition.Latest(),
+        () -> {
+          synchronized (rows) {
+            lightStore.remove(row);
+            row.topic.woke(topic, services.nanos());
+            put(topic, false);
+          }
+        });
+    return topic;
+  }
+
+  /** Replaces a closed topic with the light one that it has woken from. */
+  LightTopic lighten(BrokerTopic topic, LightTopic before, LightState state) {
+    unnumber(
+        topic,
+        state.endOffset(),
+        () -> {
+          synchronized (rows) {
+            remove(topic);
+            lightStore.add(topic.name(), before, state);
+          }
+        });
+    return before;
+  }
+
   /** Whether the named topic exists, has messages and has no reader. */
   boolean awaitsReader(String name) {
     return switch (entry(name)) {
       case null -> false;
       case TopicRow row -> row.positions().isEmpty();
+      case LightEntry _ -> false;
       case BrokerTopic topic ->
           !topic.isSubscribed()
               && topic.partitions().stream().anyMatch(one -> one.firstKept() < one.visible());
@@ -533,7 +641,7 @@ public final class TopicRegistry {
         .map(found -> found.partitions().get(index));
   }
 
-  public void remove(TopicEntry entry) {
+  public void remove(NumberedTopic entry) {
     switch (entry) {
       case BrokerTopic topic -> remove(topic);
       case TopicRow row -> {
@@ -555,6 +663,10 @@ public final class TopicRegistry {
   }
 
   private void remove(BrokerTopic topic) {
+    LightTopic before = topic.light();
+    if (before != null) {
+      before.left(topic.partitions().getFirst().purged());
+    }
     sorted.remove(topic.name());
     byId.remove(topic.id());
     synchronized (this) {

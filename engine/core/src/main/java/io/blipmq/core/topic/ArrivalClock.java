@@ -28,6 +28,7 @@ public final class ArrivalClock {
   private final AtomicLong last = new AtomicLong();
   private final AtomicLong lastUnnumbered = new AtomicLong();
   private final Object indexLock = new Object();
+  private final UnmarkedNumbers unmarkedLight = new UnmarkedNumbers();
   private volatile boolean readUnnumbered;
   private volatile long start = EARLIER_RUN;
 
@@ -68,6 +69,11 @@ public final class ArrivalClock {
    */
   public Object indexLock() {
     return indexLock;
+  }
+
+  /** Returns the unmarked messages of all light topics. Each partition has its own. */
+  public UnmarkedNumbers unmarkedLight() {
+    return unmarkedLight;
   }
 
   /** Like {@link #last}, and every publication up to that number has been indexed. */

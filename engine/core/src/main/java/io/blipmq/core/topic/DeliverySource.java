@@ -1,19 +1,37 @@
 package io.blipmq.core.topic;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /** The partition that a delivery comes from, as one subscription knows it. Any thread. */
 public interface DeliverySource {
   /** The cursor ids from this one on are shared by the subscribers of a wide pattern. */
   int FIRST_SHARED_ID = 1 << 30;
 
+  /** The cursor id of all light topics. Their messages have QoS 0, so nobody settles them. */
+  int LIGHT_ID = Integer.MAX_VALUE;
+
   /** Returns the cursor id. It stays the same for as long as the subscription reads the topic. */
   int id();
 
-  BrokerTopic brokerTopic();
+  /** Returns the topic; null for a {@link LightTopic}, which only patterns read. */
+  @Nullable BrokerTopic brokerTopic();
+
+  /** Returns the topic's number in the journal; 0 for a light topic. */
+  default int topicId() {
+    BrokerTopic topic = brokerTopic();
+    return topic == null ? 0 : topic.id();
+  }
+
+  default int partitionCount() {
+    BrokerTopic topic = brokerTopic();
+    return topic == null ? 1 : topic.partitions().size();
+  }
 
   int partitionIndex();
 
   default String topic() {
-    return brokerTopic().name();
+    return Objects.requireNonNull(brokerTopic()).name();
   }
 
   /** Returns whether the subscription loses messages rather than make a publisher wait or fail. */
@@ -29,6 +47,6 @@ public interface DeliverySource {
 
   /** Returns one of the topic's {@linkplain BrokerTopic#indexes indexes}, or the topic itself. */
   default Object index() {
-    return brokerTopic();
+    return Objects.requireNonNull(brokerTopic());
   }
 }

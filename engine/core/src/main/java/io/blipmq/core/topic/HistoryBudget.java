@@ -66,11 +66,11 @@ public final class HistoryBudget {
     return usedBytes;
   }
 
-  boolean isExceeded() {
+  public boolean isExceeded() {
     return usedBytes > limitBytes;
   }
 
-  long shareBytes() {
+  public long shareBytes() {
     return shareBytes;
   }
 
@@ -86,7 +86,8 @@ public final class HistoryBudget {
    * @param appendedBytes what has been published to it since
    * @return what has been published to all partitions so far
    */
-  synchronized long report(long oldDemand, long demand, long grownBytes, long appendedBytes) {
+  public synchronized long report(
+      long oldDemand, long demand, long grownBytes, long appendedBytes) {
     count(oldDemand, -1);
     count(demand, 1);
     long used = usedBytes;
@@ -110,13 +111,14 @@ public final class HistoryBudget {
     }
   }
 
-  /** Checks that it counts exactly the partitions of these topics. Call it between two steps. */
-  public void checkInvariants(Collection<BrokerTopic> topics) {
+  /** Checks that it counts exactly these topics and the light ones. Call it between two steps. */
+  public void checkInvariants(Collection<BrokerTopic> topics, long lightBytes) {
     long reported =
-        topics.stream()
-            .flatMap(topic -> topic.partitions().stream())
-            .mapToLong(Partition::sharedHistoryBytes)
-            .sum();
+        lightBytes
+            + topics.stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .mapToLong(Partition::sharedHistoryBytes)
+                .sum();
     if (reported != usedBytes) {
       throw new AssertionError("history counts " + usedBytes + " bytes, but has " + reported);
     }

@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.port.CreationTimes;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -207,6 +208,49 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
       countAtRest = kept.count();
       restartUnrecorded = kept.restarted();
       chain.times().restarted(kept.restarted());
+    });
+  }
+
+  /** Continues in a new partition where a light topic left off. */
+  void wake(LightTopic light, boolean read) {
+    partition.runLocked(() -> {
+      Removal lost = light.lost();
+      partition.skipTo(lost.offset() + 1);
+      history.moveTo(chain.next());
+      partition.arrivals().woken(lost);
+      partition.unloggedTail().add(topic.firstOffset());
+      light.forEach((message, arrival) -> {
+        chain.put(message, 0, arrival);
+        partition.arrivals().unlogged(arrival, 1);
+        chain.counted(1, true);
+      });
+      partition.services().budget().take(light.usedBytes());
+      partition.show(chain.next());
+      partition.markRead(0, read ? chain.next() : 0);
+      countAtRest = light.published() - light.count();
+    });
+  }
+
+  /** Returns a closed topic's state for a light one; null if it has more than that can keep. */
+  public @Nullable LightState lightState() {
+    return partition.<@Nullable LightState>locked(() -> {
+      Removal lost = partition.arrivals().lostBeforeHistory();
+      if (lost == null || partition.hasLost() || partition.purged() > 0 || !isMemoryOnly()) {
+        return null;
+      }
+      List<LightState.Kept> kept = new ArrayList<>();
+      for (Chunk chunk = history.head(); chunk != null; chunk = chunk.next) {
+        long end = Math.min(chunk.end, chain.next());
+        for (long at = Math.max(chunk.base, history.firstKept()); at < end; at++) {
+          Message message = chunk.message(at);
+          if (message == null || !LightTopic.accepts(message)) {
+            return null;
+          }
+          kept.add(new LightState.Kept(message, chunk.arrival(at)));
+        }
+      }
+      var state = new LightState(topic.firstOffset(), lost, kept, countAtRest + chain.count());
+      return state.endOffset() == chain.next() ? state : null;
     });
   }
 

@@ -1,20 +1,7 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.Serials;
-
-/** A topic as the broker lists it: awake, or resting as a row. */
-public sealed interface TopicEntry permits BrokerTopic, TopicRow {
-  /** Returns the topic's number in the journal, which a later topic may reuse. */
-  int id();
-
-  /** Returns the lap of that number. */
-  int lap();
-
-  /** Returns the value that tells this topic from every earlier and later one. */
-  default long serial() {
-    return Serials.of(lap(), id());
-  }
-
+/** A topic as the broker lists it: awake, resting as a row, or light. */
+public sealed interface TopicEntry permits NumberedTopic, LightEntry {
   /** Returns the offset after the highest one that any partition has assigned. */
   long endOffset();
 

@@ -35,7 +35,7 @@ public record TopicRow(
     List<RowPosition> positions,
     long dedupMillis,
     long dueMillis)
-    implements TopicEntry {
+    implements NumberedTopic {
 
   /** A topic with more readers stays awake, because changing one position rewrites all. */
   public static final int MAX_POSITIONS = 64;

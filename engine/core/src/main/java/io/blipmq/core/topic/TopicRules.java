@@ -41,6 +41,18 @@ public record TopicRules(
    */
   public static final Retention NO_HISTORY = new Retention(1, 1, Duration.ZERO);
 
+  /** Whether a message passes admission, and needs nothing but to be appended. */
+  public boolean isPlain(String topic, Message message) {
+    return !message.isDelayed()
+        && message.headers().getOrNull(Message.DEDUP_ID) == null
+        && !Publication.isRestricted(message)
+        && !PrivateReplies.isWrapped(message, topic)
+        && !ResultTokens.isForeign(message, topic, exists)
+        && !Publication.asksToRetain(message)
+        && sizeLimit.allows(message)
+        && !shuttingDown.getAsBoolean();
+  }
+
   /** Keeps the retained message of each topic. Any thread. */
   public interface Retainer {
     /**

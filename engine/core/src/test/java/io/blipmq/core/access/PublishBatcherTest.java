@@ -27,13 +27,14 @@ import org.junit.jupiter.api.Test;
 /** A batched publish has the outcome that it would have had alone. */
 class PublishBatcherTest implements PublishBatcher.Owner {
   private final MemoryLog log = new MemoryLog();
-  private final PublishBatcher batcher = new PublishBatcher(this);
+
   private final List<Engine.Answer> answers = new ArrayList<>();
   private Engine engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
+  private final PublishBatcher batcher = engine.broker.batcher(this);
   private Runnable published = () -> {};
 
   @Override
-  public PublishListener listenerFor(BrokerTopic topic, Message message) {
+  public PublishListener listenerFor(String topic, Message message) {
     return answer();
   }
 

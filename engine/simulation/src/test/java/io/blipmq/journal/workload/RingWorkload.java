@@ -152,13 +152,13 @@ public final class RingWorkload implements SimulationWorkload, PublishBatcher.Ow
     boolean listens = qos == QoS.AT_LEAST_ONCE || random.nextBoolean();
     SimulationTrace.say("ring: publish from message %d on, %s", sent.size(), qos);
     List<BrokerTopic> topics = TOPICS.stream().map(this::topic).toList();
-    var batcher = new PublishBatcher(this);
+    var batcher = world.broker().batcher(this);
     for (int round = random.nextInt(MAX_ROUNDS); round >= 0; round--) {
       for (BrokerTopic topic : topics) {
         for (int run = random.nextInt(8) == 0 ? 2 : 1; run > 0; run--) {
           Message message = message(topic.name(), qos);
           sent.add(new Sent(topic.name(), message));
-          batcher.add(topic, message, listens ? listenerFor(topic, message) : null);
+          batcher.add(topic, message, listens ? listenerFor(topic.name(), message) : null);
         }
       }
     }
@@ -178,9 +178,9 @@ public final class RingWorkload implements SimulationWorkload, PublishBatcher.Ow
   }
 
   @Override
-  public PublishListener listenerFor(BrokerTopic topic, Message message) {
+  public PublishListener listenerFor(String topic, Message message) {
     Sent one = sent(message);
-    NavigableMap<Long, Sent> offsets = known(topic.name());
+    NavigableMap<Long, Sent> offsets = known(topic);
     return world.listener((confirmation, _) -> {
       if (confirmation != null) {
         place(offsets, confirmation.offset(), one);

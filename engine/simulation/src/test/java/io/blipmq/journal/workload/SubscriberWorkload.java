@@ -12,8 +12,6 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryEviction;
-import io.blipmq.core.topic.MessageScan;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationTrace;
@@ -21,7 +19,6 @@ import io.blipmq.journal.SimulationWorkload;
 import io.blipmq.journal.SimulationWorld;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -45,6 +42,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private static final String PARTS = "s/parts";
   private static final List<String> FLAGS = List.of("s/flags/a", "s/flags/b", "s/flags/c");
   private static final String DEVICES = "s/e/device";
+  private static final String SENSORS = "s/e/sensor";
   private static final String FILLER = "filler";
   private static final int PARTITIONS = 3;
   private static final int MAX_SUBSCRIBERS = 4;
@@ -56,6 +54,9 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private final List<String> topics = new ArrayList<>();
   private final List<ModelMessage> published = new ArrayList<>();
   private final List<SubscriberConnection> connections = new ArrayList<>();
+  private final List<String> sensorTopics = new ArrayList<>();
+  private final Sensors sensors;
+  private final KeptMessages kept;
   private int joined;
   private boolean hasLostUpstream;
 
@@ -80,12 +81,25 @@ public final class SubscriberWorkload implements SimulationWorkload {
     for (int i = random.nextInt(3) == 0 ? 12 + random.nextInt(36) : 0; i > 0; i--) {
       topics.add(DEVICES + i);
     }
+    this.kept = new KeptMessages(world, published);
+    this.sensors = new Sensors(world, published);
+    for (int i = world.time().environment().limitDivisor() > 1 ? 4 + random.nextInt(60) : 0;
+        i > 0;
+        i--) {
+      sensorTopics.add(SENSORS + i);
+    }
   }
 
   @Override
   public void addActions(SimulationActions actions) {
     actions.always(10, () -> publish(any(topics), message -> {}));
     actions.add(2, this::burst);
+    if (!sensorTopics.isEmpty()) {
+      actions.always(10, this::sense);
+      actions.add(1, () -> publish(any(sensorTopics), message -> {}));
+      actions.add(1, () -> purge(any(sensorTopics)));
+      actions.add(1, () -> delete(any(sensorTopics)));
+    }
     actions.add(2, () -> publishEvent(it -> it.ttlMillis(1 + random.nextInt(3_000))));
     actions.add(2, () -> publishEvent(it -> it.delayMillis(1 + random.nextInt(MAX_DELAY_MILLIS))));
     actions.add(2, this::fill);
@@ -102,6 +116,10 @@ public final class SubscriberWorkload implements SimulationWorkload {
     actions.add(1, withAny(this::leaveDuringEviction));
     actions.add(2, withAny(SubscriberConnection::heartbeat));
     actions.always(2, withAny(one -> catchUp(one, false)));
+  }
+
+  private List<String> allTopics() {
+    return Stream.concat(topics.stream(), sensorTopics.stream()).toList();
   }
 
   private <T> T any(List<T> all) {
@@ -147,6 +165,34 @@ public final class SubscriberWorkload implements SimulationWorkload {
     }
   }
 
+  private void sense() {
+    start();
+    List<String> some = random.nextBoolean() ? sensorTopics : List.of(any(sensorTopics));
+    List<ModelMessage> batch = new ArrayList<>();
+    for (int i = random.nextInt(24); i >= 0 && published.size() < MAX_MESSAGES; i--) {
+      batch.add(model(any(some), 0, message(size(), true)));
+    }
+    sensors.publish(batch);
+  }
+
+  private int size() {
+    return 1 + random.nextInt(random.nextInt(8) == 0 ? 600 : 20);
+  }
+
+  private Message.Builder message(int size, boolean fast) {
+    return Message.builder(new byte[size])
+        .qos(fast ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
+        .createdMillis(world.time().wallMillis());
+  }
+
+  private ModelMessage model(String topic, int partition, Message.Builder message) {
+    var one = new ModelMessage(published.size(), topic, partition, message, world.time().millis());
+    SimulationTrace.say("publish %s", one);
+    published.add(one);
+    connections.forEach(connection -> connection.model.published(one));
+    return one;
+  }
+
   private void publishEvent(Consumer<Message.Builder> more) {
     String topic = any(topics);
     publish(FLAGS.contains(topic) ? PLAIN : topic, more);
@@ -161,21 +207,13 @@ public final class SubscriberWorkload implements SimulationWorkload {
     boolean fast =
         name.equals(FAST)
             || (name.startsWith(DEVICES) && name.hashCode() % 2 == 0)
-            || (name.equals(MIXED) && random.nextBoolean());
+            || ((name.equals(MIXED) || name.startsWith(SENSORS)) && random.nextBoolean());
     boolean flag = FLAGS.contains(name);
     List<ModelMessage> batch = new ArrayList<>();
     do {
-      int size = flag ? random.nextInt(4) : 1 + random.nextInt(random.nextInt(8) == 0 ? 600 : 20);
-      Message.Builder message =
-          Message.builder(new byte[size])
-              .qos(fast ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
-              .createdMillis(world.time().wallMillis());
+      Message.Builder message = message(flag ? random.nextInt(4) : size(), fast);
       more.accept(flag ? message.retained() : message);
-      var one = new ModelMessage(published.size(), name, partition, message, world.time().millis());
-      SimulationTrace.say("publish %s", one);
-      published.add(one);
-      batch.add(one);
-      connections.forEach(connection -> connection.model.published(one));
+      batch.add(model(name, partition, message));
     } while (!flag && !batch.getFirst().isDelayed() && random.nextInt(3) == 0);
     List<Message> messages = batch.stream().map(one -> one.message).toList();
     topic.publish(
@@ -229,7 +267,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     SimulationTrace.say("a mirror loses messages of %s", pattern);
     world.broker().admin().reportLoss(pattern);
     List<String> lost =
-        Stream.concat(topics.stream(), Stream.of(UNSEEN, FLAGS.getFirst()))
+        Stream.concat(allTopics().stream(), Stream.of(UNSEEN, FLAGS.getFirst()))
             .filter(topic -> TopicName.matches(pattern, topic))
             .toList();
     for (SubscriberConnection connection : connections) {
@@ -268,7 +306,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
       // Nothing else may change the history between the scan and the subscription.
       world.runUntil(() -> false);
     }
-    Set<Integer> stored = replays ? stored() : Set.of();
+    Set<Integer> stored = replays ? kept.stored(allTopics()) : Set.of();
     if (connection.connect()) {
       connection.model.begin(stored);
       upstreamLosses.forEach(connection.model::lostUpstreamEarlier);
@@ -283,7 +321,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     int kind = random.nextInt(7);
     List<String> patterns =
         switch (kind) {
-          case 0 -> List.of(any(topics));
+          case 0 -> List.of(any(allTopics()));
           case 1 -> List.of(PARTS);
           case 2 -> List.of(random.nextBoolean() ? "s/flags/#" : FLAGS.getFirst());
           case 3 -> List.of("s/e/+", PARTS);
@@ -396,40 +434,8 @@ public final class SubscriberWorkload implements SimulationWorkload {
     if (!world.hasRoom()) {
       return false;
     }
-    connection.model.caughtUp(stored(), retained(), released);
+    connection.model.caughtUp(kept.stored(allTopics()), kept.retained(FLAGS), released);
     return true;
-  }
-
-  /** Returns the messages that a new subscriber could get. */
-  private Set<Integer> stored() {
-    Set<Integer> ids = new HashSet<>();
-    for (String name : topics) {
-      for (Partition partition :
-          world.broker().findTopic(name).map(BrokerTopic::partitions).orElse(List.of())) {
-        MessageScan.run(
-            partition,
-            partition.firstKept(),
-            partition.visible(),
-            (_, message) -> {
-              if (message.ttlMillis() == 0) {
-                ids.add(ModelMessage.idOf(message));
-              }
-              return true;
-            });
-      }
-    }
-    return ids;
-  }
-
-  private Map<String, Integer> retained() {
-    Map<String, Integer> values = new TreeMap<>();
-    for (String topic : FLAGS) {
-      Message value = world.broker().retained().value(topic).confirmed();
-      if (value != null) {
-        values.put(topic, ModelMessage.idOf(value));
-      }
-    }
-    return values;
   }
 
   @Override
@@ -455,7 +461,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     world.advance(Duration.ofMillis(MAX_DELAY_MILLIS));
     world.afterShortage(() -> connections.forEach(one -> catchUp(one, true)));
     connections.forEach(SubscriberConnection::cut);
-    topics.forEach(world::deleteTopic);
+    allTopics().forEach(world::deleteTopic);
     world.deleteTopic(PARTS);
     world.deleteTopic(FILLER);
   }

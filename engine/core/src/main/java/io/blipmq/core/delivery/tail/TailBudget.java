@@ -33,6 +33,14 @@ public final class TailBudget {
   /** So many entries keep their published message, whose memory nobody counts beside a copy. */
   private static final int MAX_WITH_MESSAGE = 1_024;
 
+  /** The light messages of one tail, and of all, may take these fractions of the memory limit. */
+  private static final int LIGHT_DIVISOR = 64;
+
+  private static final int ALL_LIGHT_DIVISOR = 16;
+
+  /** Light messages are charged in steps of this size. */
+  private static final int LIGHT_BYTES_AT_ONCE = 4 << 10;
+
   final EngineServices services;
   private final long cursorBytes;
   private final AtomicLong pairs = new AtomicLong();
@@ -50,6 +58,11 @@ public final class TailBudget {
 
   /** Guarded by the index lock. */
   private long entries;
+
+  /** Guarded by the index lock, like its part that has been charged, which any thread reads. */
+  private long lightBytes;
+
+  private volatile long chargedLightBytes;
 
   /** Creates a budget. A {@link TailPartition} is charged as much as a cursor. */
   public TailBudget(EngineServices services, long cursorBytes) {
@@ -80,6 +93,20 @@ public final class TailBudget {
     if (groups != 0) {
       services.budget().take(groups * ENTRIES_AT_ONCE * TailEntry.BYTES);
     }
+  }
+
+  void countLight(long bytes) {
+    lightBytes += bytes;
+    long charged = lightBytes - lightBytes % LIGHT_BYTES_AT_ONCE;
+    if (charged != chargedLightBytes) {
+      services.budget().take(charged - chargedLightBytes);
+      chargedLightBytes = charged;
+    }
+  }
+
+  boolean hasRoomForLight(long tailBytes) {
+    long limit = services.budget().limitBytes();
+    return tailBytes < limit / LIGHT_DIVISOR && chargedLightBytes < limit / ALL_LIGHT_DIVISOR;
   }
 
   /** Returns whether a new entry may keep its published message. Requires the index lock. */

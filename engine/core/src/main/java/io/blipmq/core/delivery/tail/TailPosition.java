@@ -25,6 +25,9 @@ public abstract class TailPosition {
   private static final AtomicLongFieldUpdater<TailPosition> THROUGH =
       AtomicLongFieldUpdater.newUpdater(TailPosition.class, "through");
 
+  private static final AtomicLongFieldUpdater<TailPosition> LIGHT_PASSED =
+      AtomicLongFieldUpdater.newUpdater(TailPosition.class, "lightPassed");
+
   public final Tail tail;
   private final PackedColumn excuses = new PackedColumn(this::grown);
   private int parked;
@@ -39,13 +42,16 @@ public abstract class TailPosition {
   volatile boolean waiting;
 
   /** The entry after {@code through}; null if it must be looked up. */
-  private @Nullable TailEntry next;
+  private @Nullable TailLink next;
 
   /** How many messages of {@code next} it has read. */
   private int done;
 
   /** How many messages the tail had indexed when an excuse last ended. */
   private long indexedAtReturn;
+
+  /** How many of the tail's light messages it has passed, or will pass without reading them. */
+  private volatile long lightPassed;
 
   protected TailPosition(Tail tail) {
     this.tail = tail;
@@ -76,6 +82,7 @@ public abstract class TailPosition {
   /** Joins at the tail's end. Parks before the messages that are not visible yet. */
   public final void join(Collection<TailPartition> withCursors) {
     synchronized (tail.lock) {
+      lightPassed = tail.lightIndexed;
       tail.positions.add(this);
       through = tail.budget.services.arrivals().last();
       withCursors.forEach(this::useCursor);
@@ -96,7 +103,7 @@ public abstract class TailPosition {
       excused.forEach(source -> source.excused--);
       last = tail.budget.services.arrivals().last();
     }
-    for (TailEntry entry = peek(); entry != null && entry.arrival <= last; entry = peek()) {
+    for (TailLink entry = peek(); entry != null && entry.arrival <= last; entry = peek()) {
       pass(entry);
       entry.release();
     }
@@ -124,38 +131,59 @@ public abstract class TailPosition {
   // ---- reading
 
   /** Returns the next entry that it has to read, or null. */
-  public final @Nullable TailEntry peek() {
+  public final @Nullable TailLink peek() {
     while (!left) {
       if (next == null) {
         next = tail.after(through);
       }
-      TailEntry entry = next;
-      if (entry == null || (!entry.removed && !isExcused(entry.source))) {
-        return entry;
+      TailLink link = next;
+      if (link instanceof LightMessage light && light.number < lightPassed) {
+        pass(light);
+        light.release();
+      } else if (link instanceof TailEntry entry && (entry.removed || isExcused(entry.source))) {
+        pass(entry);
+      } else {
+        return link;
       }
-      pass(entry);
     }
     return null;
   }
 
-  private void pass(TailEntry entry) {
+  private void pass(TailLink entry) {
     THROUGH.lazySet(this, entry.arrival);
     next = entry.next;
     done = 0;
   }
 
   /** Returns the first offset of an entry that it has not read. */
-  public final long offsetIn(TailEntry entry) {
+  public final long offsetIn(TailLink entry) {
     return entry == next ? entry.offset + done : entry.offset;
   }
 
   /** Moves past one message of the entry that {@link #peek} has returned. */
-  public final void advance(TailEntry entry) {
-    entry.source.read(entry.offset + done);
+  public final void advance(TailLink entry) {
+    switch (entry) {
+      case TailEntry own -> own.source.read(own.offset + done);
+      case LightMessage light -> LIGHT_PASSED.lazySet(this, light.number + 1);
+    }
     if (++done == entry.count) {
       pass(entry);
       entry.release();
     }
+  }
+
+  /** Skips the light messages so far, because the subscription moves. */
+  public final void skipLight() {
+    synchronized (tail.lock) {
+      lightPassed = tail.lightIndexed;
+      indexedAtReturn = tail.indexed;
+    }
+  }
+
+  /** Returns its unread messages of light topics. Any thread. */
+  public final long unreadLight() {
+    long passed = lightPassed;
+    return tail.lightIndexed - passed;
   }
 
   /** Asks for one {@link #wake}. If it returns true, the caller must look at the tail again. */
@@ -197,13 +225,13 @@ public abstract class TailPosition {
    * if it has to read everything that was indexed from its next entry on.
    */
   public final long unread() {
-    TailEntry entry = peek();
+    TailLink entry = peek();
     if (entry != null
         && parked + withCursor == 0
         && entry.indexedBefore >= Math.max(indexedAtReturn, tail.indexedAtRefusal)) {
       return tail.indexed - entry.indexedBefore - done;
     }
-    long sum = 0;
+    long sum = unreadLight();
     for (TailPartition source : behind()) {
       sum += unread(source);
     }
@@ -218,17 +246,17 @@ public abstract class TailPosition {
   /** Returns the partitions in which it has unread messages and no cursor. */
   public final List<TailPartition> behind() {
     BitSet slots = parked == 0 ? new BitSet() : excuses.slotsFrom(PARKED);
-    TailEntry entry = peek();
+    TailLink entry = peek();
     for (int steps = tail.size(); entry != null; steps--) {
       if (steps == 0) {
         List<TailPartition> all = tail.partitions();
         all.removeIf(source -> !isParked(source) && firstUnread(source) == null);
         return all;
       }
-      if (!isExcused(entry.source)) {
-        slots.set(entry.source.slot());
+      if (entry instanceof TailEntry own && !isExcused(own.source)) {
+        slots.set(own.source.slot());
       }
-      TailEntry following = entry.next;
+      TailLink following = entry.next;
       entry = following == null ? tail.after(entry.arrival) : following;
     }
     return slots.isEmpty() ? List.of() : tail.partitions(slots);
@@ -329,15 +357,16 @@ public abstract class TailPosition {
 
   /** Throws {@link AssertionError} if an entry miscounts its readers. No other thread may run. */
   public final void checkInvariants() {
-    for (TailEntry entry = tail.after(0); entry != null; entry = entry.next) {
+    for (TailLink entry = tail.after(0); entry != null; entry = entry.next) {
       int readers = 0;
       for (TailPosition one : tail.positions) {
-        readers += one.through < entry.arrival && !one.isExcused(entry.source) ? 1 : 0;
+        boolean excused = entry instanceof TailEntry own && one.isExcused(own.source);
+        readers += one.through < entry.arrival && !excused ? 1 : 0;
       }
       if (readers == 0 || readers != entry.readers) {
         throw new AssertionError(
-            "offset %d of %s counts %d readers, and has %d"
-                .formatted(entry.offset, entry.source.topic(), entry.readers, readers));
+            "publication %d in %s counts %d readers, and has %d"
+                .formatted(entry.arrival, tail.key().pattern(), entry.readers, readers));
       }
     }
   }

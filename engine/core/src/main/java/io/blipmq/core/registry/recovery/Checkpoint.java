@@ -9,8 +9,8 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.ProducerDeduplication;
-import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.table.Tables;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -244,7 +244,7 @@ public final class Checkpoint extends Timeout {
               resting,
               0,
               (id, to) -> {
-                TopicEntry topic = registry.topics().entry(id);
+                NumberedTopic topic = registry.topics().entry(id);
                 if (topic != null
                     && registry
                         .subscriptions()

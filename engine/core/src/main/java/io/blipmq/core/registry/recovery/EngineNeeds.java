@@ -8,9 +8,9 @@ import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.RowPosition;
-import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ public record EngineNeeds(
           ? Need.REQUIRED
           : Need.NONE;
     }
-    TopicEntry entry = topics.entry(topic);
+    NumberedTopic entry = topics.entry(topic);
     Need need =
         entry instanceof TopicRow row
             ? (partition == 0 ? row.need(last) : Need.NONE)
@@ -64,14 +64,14 @@ public record EngineNeeds(
     return changed ? need(topic, partition, first, last) : need;
   }
 
-  private static Optional<Partition> partition(@Nullable TopicEntry entry, int index) {
+  private static Optional<Partition> partition(@Nullable NumberedTopic entry, int index) {
     return entry instanceof BrokerTopic topic && index >= 0 && index < topic.partitions().size()
         ? Optional.of(topic.partitions().get(index))
         : Optional.empty();
   }
 
   /** Returns the topic with this id, unless it is deleted. */
-  public Optional<TopicEntry> topic(int id) {
+  public Optional<NumberedTopic> topic(int id) {
     return Optional.ofNullable(topics.entry(id));
   }
 
@@ -80,7 +80,7 @@ public record EngineNeeds(
     if (partition == LogRecord.Delay.PARTITION) {
       return;
     }
-    TopicEntry entry = topics.entry(topic);
+    NumberedTopic entry = topics.entry(topic);
     if (entry instanceof TopicRow row) {
       topics.expiry().evict(row, last + 1);
     }
@@ -113,7 +113,7 @@ public record EngineNeeds(
   }
 
   private Stream<Holder> largest(
-      Map<Integer, Long> bytes, BiFunction<TopicEntry, Long, Holder> holder) {
+      Map<Integer, Long> bytes, BiFunction<NumberedTopic, Long, Holder> holder) {
     return bytes.entrySet().stream()
         .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
         .limit(MAX_TOPICS)
@@ -136,7 +136,7 @@ public record EngineNeeds(
     return bytes;
   }
 
-  private Holder of(TopicEntry entry, long bytes) {
+  private Holder of(NumberedTopic entry, long bytes) {
     return switch (entry) {
       case BrokerTopic topic -> of(topic, bytes);
       case TopicRow row ->

@@ -18,8 +18,8 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.IdDeduplication;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.ProducerDeduplication;
-import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.schedule.Scheduler;
@@ -257,7 +257,7 @@ public final class Recovery implements MessageLog.Reader {
    * new topic from inheriting its records.
    */
   private long noteTopic(int number, long endOffset) {
-    TopicEntry known = topics.entry(number);
+    NumberedTopic known = topics.entry(number);
     if (known != null) {
       return known.serial();
     }
@@ -357,7 +357,7 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void create(LogRecord.TopicCreated created) {
-    TopicEntry known = topics.entry(created.topic());
+    NumberedTopic known = topics.entry(created.topic());
     if (known != null && known.lap() != created.lap()) {
       // Damage has taken the deletion of the number's last owner.
       delete(new LogRecord.TopicDeleted(known.id()));
@@ -369,8 +369,7 @@ public final class Recovery implements MessageLog.Reader {
       }
       return;
     }
-    TopicEntry namesake = topics.entry(created.name());
-    if (namesake != null) {
+    if (topics.entry(created.name()) instanceof NumberedTopic namesake) {
       // Damage has taken the deletion of the name's last owner.
       delete(new LogRecord.TopicDeleted(namesake.id()));
     }
@@ -382,7 +381,7 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void delete(LogRecord.TopicDeleted deleted) {
-    TopicEntry entry = topics.entry(deleted.topic());
+    NumberedTopic entry = topics.entry(deleted.topic());
     if (entry != null) {
       topics.floors().raise(entry.name(), deleted.nextOffset());
       numbering.retireOffsets(entry.endOffset());

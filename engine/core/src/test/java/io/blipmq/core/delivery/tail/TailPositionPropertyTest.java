@@ -160,7 +160,7 @@ final class TailPositionPropertyTest {
     void read(int max) {
       for (int i = 0; i < max && !unread.isEmpty(); i++) {
         Unread next = unread.removeFirst();
-        TailEntry entry = real.peek();
+        var entry = (TailEntry) real.peek();
         assertThat(entry.isReadable()).isTrue();
         assertThat(entry.message(real.offsetIn(entry)).text())
             .isEqualTo(next.source.topic() + "@" + next.offset);

@@ -90,7 +90,8 @@ final class TailTest {
     publish("a", 1);
     assertThat(prompt.peek().message(0).text()).isEqualTo("brief");
     prompt.read(1);
-    assertThat(slow.peek().deadlineNanos(0)).isEqualTo(engine.services().nanos() + 100_000_000);
+    assertThat(((TailEntry) slow.peek()).deadlineNanos(0))
+        .isEqualTo(engine.services().nanos() + 100_000_000);
     assertThat(isToldItIsBehind(slow)).isFalse();
 
     engine.time.advance(Duration.ofMillis(100));
