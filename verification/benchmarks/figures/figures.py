@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures every figure of docs/performance.md, in about 21 minutes on two quiet cores.
+"""Measures every figure of docs/performance.md, in about 25 minutes on two quiet cores.
 
 Prints each row when it is done, and all Markdown tables at the end. After each row, it writes figures.tsv and
 figures.svg in docs/images. A run of named rows keeps the other rows of that file. A row fails if a broker loses a

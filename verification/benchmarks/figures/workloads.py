@@ -17,7 +17,7 @@ import fleet_day
 from broker import DEFAULT_LAUNCHER, check
 from devices import Fleet
 from fleet_servers import Conditions, Servers, Setup
-from many_topics import STEADY_DEVICES, Load, compile_spread
+from many_topics import STEADY_DEVICES, UNSYNCED, Load, compile_spread
 from servers import HOST, PEERS, Peer, Server
 
 OURS = "BlipMQ"
@@ -99,7 +99,8 @@ def bench(options: str, sources: Sources, scale: Scale) -> Iterator[Sample]:
         return json.loads(done.stdout)
 
     with ExitStack() as stack:
-        servers = {title: Server(stack, source) for title, source in sources.items()}
+        settings = UNSYNCED if "--qos 1" in options else {}
+        servers = {title: Server(stack, source, **settings) for title, source in sources.items()}
         run(OURS, 0, scale.warm_up)
         for title in [*sources] * scale.rounds:
             report = run(title, scale.peer_warm_up, seconds)
@@ -180,6 +181,12 @@ WORKLOADS = {
     "fan-out": Workload("Throughput", "1,000 topics, 200 subscribers", partial(flood, "200-subscribers"), FASTEST),
     "qos1": Workload("Throughput", "1,000 topics, QoS 1", partial(flood, "qos1"), [NATS_MQTT, FLASHMQ]),
     "new-topics": Workload("Throughput", "A new topic for each message", partial(flood, "new"), FASTEST),
+    "session": Workload(
+        "Throughput", "1,000 topics, persistent session", partial(flood, "session"), [NATS_MQTT, FLASHMQ]
+    ),
+    "session-new": Workload(
+        "Throughput", "New topics, persistent session", partial(flood, "session-new"), [NATS_MQTT, FLASHMQ]
+    ),
     "stored": Workload(
         "Stored messages", "One topic, stored and confirmed", partial(bench, "--qos 1 --window 100"), [JETSTREAM]
     ),

@@ -4,7 +4,9 @@
 A row that is a number has that many topics, and one subscriber with a pattern, at QoS 0. The other rows have 1,000
 topics, except "new", which has one for each message. In "connections", each topic has a publisher of its own. In
 "steady", each device sends ten readings a second to its own subscriber, and the figure is the 99th percentile of the
-delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in "redis".
+delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in "redis". The "session" rows have QoS 1
+and a persistent subscriber, and "session-new" has new topics. At QoS 1, BlipMQ confirms before it syncs, except in
+"qos1-synced".
 
 Each row gets fresh brokers, which warm up and then take turns. Prints a Markdown table of medians; a ratio is the
 median of the rounds' ratios. Exits with 1 unless every message arrives. Requires a built checkout and a C compiler.
@@ -43,11 +45,18 @@ ROWS = {
     "no-history": ("", ANY),
     "redis": ("", ["redis"]),
     "qos1": ("-q", ["mqtt"]),
+    "qos1-synced": ("-q", ["mqtt"]),
+    "session": ("-q -k", ["mqtt"]),
+    "session-new": ("-t 0 -q -k", ["mqtt"]),
     "retained": ("-r", ["mqtt"]),
     "new": ("-t 0", ANY),
     "steady": ("", ["mqtt"]),
 }
-SETTINGS = {"no-history": {"BLIPMQ_QUEUES_HISTORY_IN_MEMORY": "false"}}
+UNSYNCED = {"BLIPMQ_WAL_FSYNC_POLICY": "interval_ms:20"}
+SETTINGS = {
+    "no-history": {"BLIPMQ_QUEUES_HISTORY_IN_MEMORY": "false"},
+    **dict.fromkeys(("qos1", "session", "session-new"), UNSYNCED),
+}
 
 
 @dataclass

@@ -1,11 +1,12 @@
 // The load of many_topics.py: one publisher goes round many topics, and each subscriber reads them all.
 // It is written in C because it shares the processors with the broker, and needs no warm-up.
 //
-//   spread -p PORT [-x mqtt|nats|redis] [-t TOPICS] [-s SUBSCRIBERS] [-q] [-r] [-n] [-z] [-c]
+//   spread -p PORT [-x mqtt|nats|redis] [-t TOPICS] [-s SUBSCRIBERS] [-q] [-k] [-r] [-n] [-z] [-c]
 //
 // -t 0 takes a new topic for each message, -q selects QoS 1, -r retains, and -n subscribes to each
 // name instead of one pattern. -z sends random bytes instead of JSON, and -c gives each topic a
-// connection of its own, at QoS 0. The broker listens on 127.0.0.1, and has no retained messages.
+// connection of its own, at QoS 0. With -k, MQTT sessions are persistent. The broker listens on
+// 127.0.0.1, and has no retained messages or sessions.
 //
 // Each line of input starts a turn of that many seconds; the first turn also reaches every topic.
 // After a turn, the program prints its deliveries and seconds. It exits with 1 unless the count and
@@ -41,7 +42,7 @@ typedef struct {
   Tally tally;
 } Input;
 
-static int port, protocol = MQTT, topics = 1000, subscribers = 1, qos, retain, by_name, random_bytes, apart;
+static int port, protocol = MQTT, topics = 1000, subscribers = 1, qos, keep, retain, by_name, random_bytes, apart;
 static char prefix[] = PREFIX "/", payload[PAYLOAD_BYTES + 1];
 static uint8_t output[BUFFER_BYTES];
 static uint8_t noise[1 << 20];
@@ -106,8 +107,8 @@ static int open_connection(int number) {
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   if (protocol == MQTT) {
-    // CONNECT of MQTT 3.1.1, with a clean session and no keep-alive
-    dprintf(fd, "\x10\x13%c\4MQTT\4\2%c%c%c\7c%06d", 0, 0, 0, 0, number);
+    // CONNECT of MQTT 3.1.1, without a keep-alive
+    dprintf(fd, "\x10\x13%c\4MQTT\4%c%c%c%c\7c%06d", 0, keep ? 0 : 2, 0, 0, 0, number);
     expect_mqtt(fd, 4, 0);
   } else if (protocol == NATS) {
     skip_lines(fd, 1);
@@ -241,13 +242,14 @@ static void open_publishers(void) {
 }
 
 int main(int count, char **arguments) {
-  for (int option; (option = getopt(count, arguments, "p:x:t:s:qrnzc")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "p:x:t:s:qkrnzc")) > 0;) {
     switch (option) {
       case 'p': port = atoi(optarg); break;
       case 'x': protocol = optarg[0]; break;
       case 't': topics = atoi(optarg); break;
       case 's': subscribers = atoi(optarg); break;
       case 'q': qos = 1; break;
+      case 'k': keep = 1; break;
       case 'r': retain = 1; break;
       case 'n': by_name = 1; break;
       case 'z': random_bytes = 1; break;
