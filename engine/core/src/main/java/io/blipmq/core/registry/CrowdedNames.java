@@ -37,7 +37,7 @@ final class CrowdedNames {
     String largest = null;
     int most = MIN_SIBLINGS - 1;
     String previous = "";
-    for (Iterator<TopicEntry> all = registry.topics().entries("", "").iterator(); all.hasNext(); ) {
+    for (Iterator<TopicEntry> all = registry.topics().entries("", "", false).iterator(); all.hasNext(); ) {
       String name = all.next().name();
       String prefix = parent(name);
       while (!previous.startsWith(prefix)) {
@@ -52,7 +52,7 @@ final class CrowdedNames {
       previous = name;
     }
     return Optional.ofNullable(largest)
-        .map(prefix -> new Crowd(prefix, registry.topics().entries(prefix, "").count()));
+        .map(prefix -> new Crowd(prefix, registry.topics().entries(prefix, "", false).count()));
   }
 
   /** Refuses a crowded name once the state has reached its reserve. */
@@ -106,6 +106,6 @@ final class CrowdedNames {
   }
 
   private @Nullable String next(String prefix, String after) {
-    return registry.topics().entries(prefix, after).findFirst().map(TopicEntry::name).orElse(null);
+    return registry.topics().entries(prefix, after, false).findFirst().map(TopicEntry::name).orElse(null);
   }
 }

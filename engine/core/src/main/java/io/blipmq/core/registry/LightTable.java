@@ -209,7 +209,7 @@ final class LightTable {
   /** Removes a row, whose topic must still have its name. */
   void remove(Row row) {
     if (!unsorted.get(row.slot)) {
-      byName.remove(place(row.topic.name()), row.slot);
+      byName.remove(place(row), row.slot);
     }
     int mask = index.length - 1;
     int hole = row.hash & mask;
@@ -243,16 +243,23 @@ final class LightTable {
     }
   }
 
-  /** Returns the rows from a name on, in order. The table must not change meanwhile. */
-  Iterator<Map.Entry<String, Row>> from(String name) {
-    for (int slot = unsorted.nextSetBit(0); slot >= 0; slot = unsorted.nextSetBit(slot + 1)) {
+  /** Sorts in up to so many new rows. Returns whether more are left. */
+  boolean sort(int most) {
+    int slot = unsorted.nextSetBit(0);
+    for (int i = 0; i < most && slot >= 0; i++, slot = unsorted.nextSetBit(slot + 1)) {
       Row row = slots[slot];
       if (row != null) {
-        byName.add(place(row.topic.name()), slot);
+        byName.add(place(row), slot);
       }
+      unsorted.clear(slot);
     }
-    unsorted.clear();
-    PrimitiveIterator.OfInt found = byName.from(place(name));
+    return slot >= 0;
+  }
+
+  /** Returns the rows from a name on, in order. The table must not change meanwhile. */
+  Iterator<Map.Entry<String, Row>> from(String name) {
+    sort(Integer.MAX_VALUE);
+    PrimitiveIterator.OfInt found = byName.from((_, slot) -> row(slot).topic.name().compareTo(name) < 0);
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
@@ -267,7 +274,7 @@ final class LightTable {
     };
   }
 
-  private SortedIds.Place place(String name) {
-    return (key, slot) -> row(slot).topic.name().compareTo(name) < 0;
+  private SortedIds.Place place(Row of) {
+    return (_, slot) -> row(slot).topic.isBefore(of.topic);
   }
 }

@@ -48,7 +48,10 @@ public final class UnloggedTail {
     return start;
   }
 
-  /** Adds messages that are about to become visible. Requires the lock. */
+  /** Returns whether a reader that may store offsets has read the partition. */
+boolean isDisabled() { return disabled; }
+
+/** Adds messages that are about to become visible. Requires the lock. */
   void add(long firstOffset) {
     if (!disabled && start == NONE) {
       start = firstOffset;

@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The table against a sorted map, while it grows and shrinks. */
 final class LightTablePropertyTest {
-  private final ArrivalClock clock = Engine.inMemory().services().arrivals();
+  /** UTF-8 sorts the last two in the other order. */
+private static final List<String> PREFIXES = List.of("t/", "tür/", "t\uD83D\uDE00/", "t\uFF21/");
+
+ private final ArrivalClock clock = Engine.inMemory().services().arrivals();
   private final LightTable table = new LightTable();
   private final TreeMap<String, Row> model = new TreeMap<>();
 
@@ -26,7 +29,7 @@ final class LightTablePropertyTest {
   void findsAndSortsItsRows(int mask) {
     var random = new SplittableRandom(mask);
     for (int step = 0; step < 20_000; step++) {
-      String name = "tür/" + random.nextInt(400);
+      String name = PREFIXES.get(random.nextInt(PREFIXES.size())) + random.nextInt(100);
       byte[] bytes = name.getBytes(UTF_8);
       int hash = table.hash(bytes) | mask;
       Row row = table.get(bytes, hash);
