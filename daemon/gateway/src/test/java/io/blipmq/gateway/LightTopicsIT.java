@@ -47,7 +47,8 @@ final class LightTopicsIT {
 
   @Test
   void mqttKeepsTheOrderAcrossLightAndAwakeTopics() {
-    var topics = IntStream.range(0, 600).mapToObj(i -> (i % 7 == 0 ? "d/crowd" : "d/") + i % 200).toList();
+    var topics =
+        IntStream.range(0, 600).mapToObj(i -> (i % 7 == 0 ? "d/crowd" : "d/") + i % 200).toList();
     MqttPeer writer = MqttPeer.five(gateway.port(), "writer");
     IntStream.range(0, 600).forEach(i -> writer.publish(0, topics.get(i), 0, "", "" + i));
     writer.publish("d/1", "600");

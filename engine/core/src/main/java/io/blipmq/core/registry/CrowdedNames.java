@@ -37,7 +37,8 @@ final class CrowdedNames {
     String largest = null;
     int most = MIN_SIBLINGS - 1;
     String previous = "";
-    for (Iterator<TopicEntry> all = registry.topics().entries("", "", false).iterator(); all.hasNext(); ) {
+    for (Iterator<TopicEntry> all = registry.topics().entries("", "", false).iterator();
+        all.hasNext(); ) {
       String name = all.next().name();
       String prefix = parent(name);
       while (!previous.startsWith(prefix)) {
@@ -106,6 +107,11 @@ final class CrowdedNames {
   }
 
   private @Nullable String next(String prefix, String after) {
-    return registry.topics().entries(prefix, after, false).findFirst().map(TopicEntry::name).orElse(null);
+    return registry
+        .topics()
+        .entries(prefix, after, false)
+        .findFirst()
+        .map(TopicEntry::name)
+        .orElse(null);
   }
 }

@@ -105,15 +105,17 @@ public final class LightStore {
   }
 
   /** Sorts the new topics a few at a time, so that publishers need not wait for all. Any thread. */
-void sort() {
-  for (int left = size; left > 0; left -= VISITS_PER_LOCK) {
-    synchronized (lock) {
-      if (!table.sort(VISITS_PER_LOCK)) { return; }
+  void sort() {
+    for (int left = size; left > 0; left -= VISITS_PER_LOCK) {
+      synchronized (lock) {
+        if (!table.sort(VISITS_PER_LOCK)) {
+          return;
+        }
+      }
     }
   }
-}
 
-/** Returns the first topic whose name is not before this one, or null. Requires {@code lock}. */
+  /** Returns the first topic whose name is not before this one, or null. Requires {@code lock}. */
   @Nullable LightEntry ceiling(String name) {
     Iterator<Map.Entry<String, Row>> rows = table.from(name);
     return rows.hasNext() ? rows.next().getValue().topic.entry() : null;

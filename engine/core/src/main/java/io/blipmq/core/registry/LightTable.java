@@ -259,7 +259,8 @@ final class LightTable {
   /** Returns the rows from a name on, in order. The table must not change meanwhile. */
   Iterator<Map.Entry<String, Row>> from(String name) {
     sort(Integer.MAX_VALUE);
-    PrimitiveIterator.OfInt found = byName.from((_, slot) -> row(slot).topic.name().compareTo(name) < 0);
+    PrimitiveIterator.OfInt found =
+        byName.from((_, slot) -> row(slot).topic.name().compareTo(name) < 0);
     return new Iterator<>() {
       @Override
       public boolean hasNext() {

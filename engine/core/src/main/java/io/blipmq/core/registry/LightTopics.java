@@ -246,15 +246,16 @@ public final class LightTopics {
   }
 
   /**
-   * Wakes the topics of a name or pattern, for a reader of their past. Idle topics give way first. Those
-   * that still do not fit into the memory for state are deleted, the longest idle ones first.
+   * Wakes the topics of a name or pattern, for a reader of their past. Idle topics give way first.
+   * Those that still do not fit into the memory for state are deleted, the longest idle ones first.
    *
    * @param fromArrival topics whose messages all have lower numbers stay light
    */
   void wake(String pattern, long fromArrival) {
     resumedNanos = services.nanos();
     for (Row row : store.newestFirst(pattern, fromArrival)) {
-      Blocking.reached(Path.WOKE_BY_PATTERN); registry.expiry().makeRoom();
+      Blocking.reached(Path.WOKE_BY_PATTERN);
+      registry.expiry().makeRoom();
       if (services.budget().state().isShort()) {
         store.delete(row);
       } else {

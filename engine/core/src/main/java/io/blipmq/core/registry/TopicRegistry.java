@@ -216,8 +216,10 @@ public final class TopicRegistry {
 
   /** Like {@link #entries(String, String)}. Without the light topics, it need not sort them. */
   public Stream<TopicEntry> entries(String prefix, String after, boolean withLight) {
-    if (withLight) { lightStore.sort(); }
-String first = after.compareTo(prefix) >= 0 ? after + '\0' : prefix;
+    if (withLight) {
+      lightStore.sort();
+    }
+    String first = after.compareTo(prefix) >= 0 ? after + '\0' : prefix;
     return Stream.iterate(
             ceiling(first, withLight),
             entry -> entry != null && entry.name().startsWith(prefix),

@@ -83,16 +83,18 @@ abstract class LightHistory implements Message.PayloadReader {
   }
 
   /** Returns whether its name comes before another's, in the order of strings. */
-public final boolean isBefore(LightHistory other) {
-  int at = Arrays.mismatch(array, 0, nameLength, other.array, 0, other.nameLength);
-  if (at < 0 || at == Math.min(nameLength, other.nameLength)) {
-    return nameLength < other.nameLength;
+  public final boolean isBefore(LightHistory other) {
+    int at = Arrays.mismatch(array, 0, nameLength, other.array, 0, other.nameLength);
+    if (at < 0 || at == Math.min(nameLength, other.nameLength)) {
+      return nameLength < other.nameLength;
+    }
+    // Only ASCII is sure to have the same order in UTF-8.
+    return (array[at] | other.array[at]) >= 0
+        ? array[at] < other.array[at]
+        : name().compareTo(other.name()) < 0;
   }
-  // Only ASCII is sure to have the same order in UTF-8.
-  return (array[at] | other.array[at]) >= 0 ? array[at] < other.array[at] : name().compareTo(other.name()) < 0;
-}
 
-/** Returns the number of messages. */
+  /** Returns the number of messages. */
   public final int count() {
     return count;
   }

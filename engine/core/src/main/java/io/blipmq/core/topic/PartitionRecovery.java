@@ -236,8 +236,12 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     return partition.<@Nullable LightState>locked(() -> {
       Removal lost = partition.arrivals().lostBeforeHistory();
       // After a crash, a light topic would reuse offsets that somebody may have stored.
-boolean known = partition.unloggedTail().isDisabled() || chain.droppable() < chain.count();
-if (lost == null || known || partition.hasLost() || partition.purged() > 0 || !isMemoryOnly()) {
+      boolean known = partition.unloggedTail().isDisabled() || chain.droppable() < chain.count();
+      if (lost == null
+          || known
+          || partition.hasLost()
+          || partition.purged() > 0
+          || !isMemoryOnly()) {
         return null;
       }
       List<LightState.Kept> kept = new ArrayList<>();

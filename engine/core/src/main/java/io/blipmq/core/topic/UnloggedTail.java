@@ -49,9 +49,11 @@ public final class UnloggedTail {
   }
 
   /** Returns whether a reader that may store offsets has read the partition. */
-boolean isDisabled() { return disabled; }
+  boolean isDisabled() {
+    return disabled;
+  }
 
-/** Adds messages that are about to become visible. Requires the lock. */
+  /** Adds messages that are about to become visible. Requires the lock. */
   void add(long firstOffset) {
     if (!disabled && start == NONE) {
       start = firstOffset;

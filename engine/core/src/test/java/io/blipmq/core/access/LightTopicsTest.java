@@ -178,34 +178,35 @@ final class LightTopicsTest implements PublishBatcher.Owner {
   }
 
   @Test
-void aSubscriberThatKeepsResumingGetsTheNewTopicsWhileOldOnesGiveWay() {
-  Page page = page("d/#");
-  for (int from = 0; from < 10_000; from += 500) {
-    page.cut();
-    flood(from, from + 500);
-    passSeconds(2);
+  void aSubscriberThatKeepsResumingGetsTheNewTopicsWhileOldOnesGiveWay() {
+    Page page = page("d/#");
+    for (int from = 0; from < 10_000; from += 500) {
+      page.cut();
+      flood(from, from + 500);
+      passSeconds(2);
 
-    assertThat(page.connect(engine).read()).isEqualTo(numbers(from, from + 500));
+      assertThat(page.connect(engine).read()).isEqualTo(numbers(from, from + 500));
+    }
   }
-}
 
-@Test
-void aCrashReusesNoOffsetThatAGroupHasRecorded() {
-  send("d/a", "1", "2", "3");
-  Engine.Reader group = engine.reader("d/a", SubscribeOptions.group("g").from(new StartPosition.Earliest()));
-  group.ackAll(group.poll());
-  group.close();
-  engine.broker.admin().deleteGroup("d/a", "g");
-  passSeconds(90);
-  assertThat(engine.broker.findTopic("d/a")).isPresent();
-  engine.settle();
-  engine = Engine.on(CONFIG, log.crash(0), time);
+  @Test
+  void aCrashReusesNoOffsetThatAGroupHasRecorded() {
+    send("d/a", "1", "2", "3");
+    Engine.Reader group =
+        engine.reader("d/a", SubscribeOptions.group("g").from(new StartPosition.Earliest()));
+    group.ackAll(group.poll());
+    group.close();
+    engine.broker.admin().deleteGroup("d/a", "g");
+    passSeconds(90);
+    assertThat(engine.broker.findTopic("d/a")).isPresent();
+    engine.settle();
+    engine = Engine.on(CONFIG, log.crash(0), time);
 
-  assertThat(engine.publish("d/a", "4").confirmed().offset()).isEqualTo(3);
-}
+    assertThat(engine.publish("d/a", "4").confirmed().offset()).isEqualTo(3);
+  }
 
-@Test
-void aStalledSubscriberLosesNothingThatFits() {
+  @Test
+  void aStalledSubscriberLosesNothingThatFits() {
     Page page = page("d/#");
 
     flood(0, 2_000);

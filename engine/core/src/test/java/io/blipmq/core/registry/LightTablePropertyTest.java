@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The table against a sorted map, while it grows and shrinks. */
 final class LightTablePropertyTest {
   /** UTF-8 sorts the last two in the other order. */
-private static final List<String> PREFIXES = List.of("t/", "tür/", "t\uD83D\uDE00/", "t\uFF21/");
+  private static final List<String> PREFIXES = List.of("t/", "tür/", "t\uD83D\uDE00/", "t\uFF21/");
 
- private final ArrivalClock clock = Engine.inMemory().services().arrivals();
+  private final ArrivalClock clock = Engine.inMemory().services().arrivals();
   private final LightTable table = new LightTable();
   private final TreeMap<String, Row> model = new TreeMap<>();
 

@@ -14,7 +14,8 @@
  * position is <i>excused</i> from a partition's entries while its subscription has a cursor there,
  * or has <i>parked</i>: kept only the offset at which it needs one.
  *
- * <p>A LightMessage stands between the entries, and holds the message of a topic without a partition.
+ * <p>A LightMessage stands between the entries, and holds the message of a topic without a
+ * partition.
  *
  * <p>One lock guards the links and counts of all tails. A publication draws its arrival number
  * under it, so every tail is in the order of arrival. It is taken last, and a position follows the
