@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.RestingTopics;
 import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.journal.SimulationThread;
@@ -67,6 +68,7 @@ final class ClusterSimulationTest {
       assertThat(reached).contains(HistoryRing.Path.values()).contains(RingWorkload.Path.values());
       assertThat(reached)
           .contains(RestingTopics.Path.values())
+          .contains(LightTopics.Path.values())
           .contains(OrderWorkload.Path.values());
     }
   }

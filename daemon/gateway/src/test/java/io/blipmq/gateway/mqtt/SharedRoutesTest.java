@@ -17,7 +17,7 @@ final class SharedRoutesTest {
   }
 
   private Route shared(Route wanted) {
-    return routes.like(wanted.to("sample", true), 7, wanted.topic(), wanted.permitted());
+    return routes.like(wanted.to("sample", true), wanted.topic(), wanted.permitted());
   }
 
   @Test
