@@ -13,7 +13,6 @@ import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.ProtocolState;
-import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.access.SubscribeCheck;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.Caller;
@@ -32,6 +31,7 @@ import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Epochs;
+import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.MemoryStats;
 import io.blipmq.core.registry.PendingDeadLetters;
@@ -303,9 +303,8 @@ public final class Broker implements AutoCloseable {
     return registry.topic(name);
   }
 
-  /** Creates a batcher for one client's publishes. */
-  public PublishBatcher batcher(PublishBatcher.Owner owner) {
-    return new PublishBatcher(topics.light(), owner);
+  public LightTopics lightTopics() {
+    return topics.light();
   }
 
   /** Returns the size limit, for callers that hold a message before they publish it. */
@@ -774,6 +773,7 @@ public final class Broker implements AutoCloseable {
       protocolState()
           .housekeeping(() -> subscriptions.all().forEach(one -> one.journal().stopped()));
       services.unwritten().writeAll();
+      registry.epochs().beginStop();
       boolean hadLight = topics.light().store().deleteAll();
       lastCheckpoint();
       services.log().ifPresent(log -> recordOffsets(log, hadLight));

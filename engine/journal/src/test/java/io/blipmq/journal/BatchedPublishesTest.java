@@ -29,7 +29,7 @@ final class BatchedPublishesTest implements PublishBatcher.Owner, PublishListene
   @Test
   void fillsTheJournalUpToTheLastMessageThatFits() {
     at.subscribe("t", GROUP);
-    PublishBatcher batcher = at.broker().batcher(this);
+    PublishBatcher batcher = new PublishBatcher(this);
     int published = 0;
     while (refusals.isEmpty()) {
       for (int i = 0; i < 50; i++, published++) {

@@ -108,14 +108,14 @@ final class TailRace {
 
     @Override
     public void run() {
-      PublishBatcher batcher = broker.batcher(this);
+      PublishBatcher batcher = new PublishBatcher(this);
       for (int i = first; i < first + EACH; i++) {
         String name = "f/" + random.nextInt(TOPICS);
         Message message =
             Message.builder(Integer.toString(i)).qos(QoS.AT_MOST_ONCE).createdMillis(1).build();
         BrokerTopic awake = broker.access(LocalCaller.BROKER).topicUnlessLight(name);
         if (awake == null) {
-          batcher.addLight(name, message);
+          batcher.addLight(broker.lightTopics(), name, message);
         } else {
           batcher.add(awake, message, null);
         }

@@ -34,7 +34,8 @@ public final class PublishAnswers {
   private final long maxBytes;
   private final int maxCount;
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
-  private final PublishBatcher batcher;
+  private final GatewayServices services;
+  private final PublishBatcher batcher = new PublishBatcher(new BatchOwner());
   private @Nullable BiFunction<String, Message, Answer> lateAnswers;
   private @Nullable PublishedTopics topics;
   private long bytes;
@@ -55,7 +56,7 @@ public final class PublishAnswers {
       ChannelExecutor executor,
       int maxCount) {
     this.pacing = services.connections().pacing().publisher(mailbox, executor);
-    this.batcher = services.broker().batcher(new BatchOwner());
+    this.services = services;
     this.mailbox = mailbox;
     this.gate = gate;
     this.maxBytes = services.limits().maxUnconfirmedBytes();
@@ -175,7 +176,7 @@ public final class PublishAnswers {
   /** Adds a QoS 0 message for which {@link PublishedTopics#unlessLight} has found no topic. */
   public void batchLight(String topic, Message message) {
     publishing = true;
-    batcher.addLight(topic, message);
+    batcher.addLight(services.broker().lightTopics(), topic, message);
     publishing = false;
   }
 

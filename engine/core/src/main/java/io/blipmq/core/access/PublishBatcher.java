@@ -41,7 +41,6 @@ public final class PublishBatcher {
 
   private static final int MAX_LIGHT_MESSAGES = 256;
 
-  private final LightTopics light;
   private final Owner owner;
 
   /**
@@ -52,15 +51,14 @@ public final class PublishBatcher {
   /** The publishes to light topics. Null while there are none, and always beside a batch. */
   private @Nullable LightBatch lightBatch;
 
-  private record LightBatch(List<String> names, List<Message> messages) {}
+  private record LightBatch(LightTopics topics, List<String> names, List<Message> messages) {}
 
   private boolean stopped;
   private Durability atLeast = Durability.MEMORY;
   private long deadlineNanos = Publication.DEADLINE_NANOS;
   private Routing routing = Routing.byKey();
 
-  public PublishBatcher(LightTopics light, Owner owner) {
-    this.light = light;
+  public PublishBatcher(Owner owner) {
     this.owner = owner;
   }
 
@@ -94,12 +92,12 @@ public final class PublishBatcher {
    * Adds a QoS 0 publish without a listener, for which {@link BrokerAccess#topicUnlessLight} has
    * found no topic. It may flush the earlier ones. The routing must not name a partition.
    */
-  public void addLight(String topic, Message message) {
+  public void addLight(LightTopics topics, String topic, Message message) {
     LightBatch open = lightBatch;
     if (open == null || open.names.size() == MAX_LIGHT_MESSAGES) {
       int size = open == null ? 1 : MAX_LIGHT_MESSAGES;
       flush();
-      open = new LightBatch(new ArrayList<>(size), new ArrayList<>(size));
+      open = new LightBatch(topics, new ArrayList<>(size), new ArrayList<>(size));
       lightBatch = open;
     }
     open.names.add(topic);
@@ -153,7 +151,7 @@ public final class PublishBatcher {
     LightBatch named = lightBatch;
     if (named != null) {
       lightBatch = null;
-      publishLight(named.names, named.messages);
+      publishLight(named.topics, named.names, named.messages);
     }
     PublishBatch all = batch;
     if (all == null) {
@@ -171,17 +169,17 @@ public final class PublishBatcher {
     }
   }
 
-  private void publishLight(List<String> names, List<Message> messages) {
+  private void publishLight(LightTopics light, List<String> names, List<Message> messages) {
     LightTopics.Batch all = light.batch(names, messages);
     for (int at = 0; at < names.size() && !stopped; at++) {
       at = all.publish(at);
       if (at < names.size()) {
-        publishAwake(names.get(at), messages.get(at));
+        publishAwake(light, names.get(at), messages.get(at));
       }
     }
   }
 
-  private void publishAwake(String name, Message message) {
+  private void publishAwake(LightTopics light, String name, Message message) {
     Partition to;
     try {
       to = light.awake(name).partition(message, routing);

@@ -10,6 +10,7 @@ import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LightTopic;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
@@ -198,11 +199,13 @@ record MessageExplainer(
                   + " another group only.",
               "");
       case BEFORE_START ->
-          finding(
-              "message-before-group",
-              who + " started after it",
-              "It was published before the group's starting position.",
-              "Move the group back if it needs the message.");
+          mayHaveHadLight(subscription)
+              ? forgotten(subscription)
+              : finding(
+                  "message-before-group",
+                  who + " started after it",
+                  "It was published before the group's starting position.",
+                  "Move the group back if it needs the message.");
       case SKIPPED ->
           finding(
               "message-skipped",
@@ -223,6 +226,14 @@ record MessageExplainer(
               "");
       case ACKNOWLEDGED, UNRECORDED, FORGOTTEN -> forgotten(subscription);
     };
+  }
+
+  /**
+   * Tails do not count what they deliver of a light topic, so their readers seem to start later.
+   */
+  private boolean mayHaveHadLight(Subscription subscription) {
+    LightTopic light = partition.topic().light();
+    return light != null && subscription.sharesTails() && offset < light.endOffset();
   }
 
   /** Explains a settled message whose outcome the group has forgotten; checks for a dead letter. */

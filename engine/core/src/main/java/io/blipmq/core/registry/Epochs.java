@@ -337,6 +337,11 @@ public final class Epochs {
     }
   }
 
+  /** Call it before a clean stop removes any topic. */
+  public synchronized void beginStop() {
+    removed.keepLatestMessages();
+  }
+
   /** Stores what the next run needs to trust this one's bookmarks. It must be the last record. */
   public void stop() {
     if (!inUse || services.log().filter(Epochs::isLocal).isEmpty()) {

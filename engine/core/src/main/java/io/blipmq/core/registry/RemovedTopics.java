@@ -12,8 +12,11 @@ import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Removal;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SequencedMap;
 
 /**
@@ -32,11 +35,13 @@ final class RemovedTopics {
   private static final int STORED_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
 
   private static final long ANY_OFFSET = Long.MAX_VALUE - 1;
+  private static final Comparator<Entry> BY_ARRIVAL =
+      Comparator.comparingLong(entry -> entry.removal().arrival());
   private static final int WHOLE = 1;
   private static final int MEMORY_ONLY = 2;
 
   private final MemoryBudget budget;
-  private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+  private Queue<Entry> entries = new ArrayDeque<>();
 
   /** The arrival numbers of the losses by pattern, oldest first. */
   private final SequencedMap<String, Long> losses = new LinkedHashMap<>();
@@ -91,6 +96,16 @@ final class RemovedTopics {
       budget.state().take(-oldest.bytes());
       forget(oldest.removal().arrival(), oldest.removal().moment());
     }
+  }
+
+  /**
+   * From now on, forgets the removals of the earliest messages first. A stop removes all topics at
+   * once, and only the latest messages can concern a subscriber that has kept up.
+   */
+  void keepLatestMessages() {
+    Queue<Entry> sorted = new PriorityQueue<>(BY_ARRIVAL);
+    sorted.addAll(entries);
+    entries = sorted;
   }
 
   private void forget(long arrival, long moment) {
@@ -159,7 +174,7 @@ final class RemovedTopics {
 
   void encode(ByteBuffer out) {
     out.putLong(losses.values().stream().reduce(forgotten.arrival(), Math::max));
-    for (Entry entry : entries) {
+    for (Entry entry : entries.stream().sorted(BY_ARRIVAL).toList()) {
       byte[] name = entry.topic().getBytes(UTF_8);
       out.putLong(entry.removal().arrival()).putLong(entry.removal().offset());
       int flags = (entry.whole() ? WHOLE : 0) | (entry.memoryOnly() ? MEMORY_ONLY : 0);

@@ -69,10 +69,10 @@ final class LightTopicsTest implements PublishBatcher.Owner {
   }
 
   private void send(String topic, Message message) {
-    PublishBatcher batcher = engine.broker.batcher(this);
+    PublishBatcher batcher = new PublishBatcher(this);
     BrokerTopic awake = engine.broker.access(LocalCaller.BROKER).topicUnlessLight(topic);
     if (awake == null) {
-      batcher.addLight(topic, message);
+      batcher.addLight(engine.broker.lightTopics(), topic, message);
     } else {
       batcher.add(awake, message, null);
     }
@@ -249,6 +249,34 @@ final class LightTopicsTest implements PublishBatcher.Owner {
     engine = Engine.on(CONFIG, log.crash(0), time);
 
     assertThat(engine.publish("d/a", "4").confirmed().offset()).isEqualTo(3);
+  }
+
+  @Test
+  void aCleanRestartTellsOnlyASubscriberThatHasMissedSomething() {
+    Page complete = page("d/#");
+    Page behind = page("d/#");
+    for (int i = 0; i < 1_100; i++) {
+      engine.publish("d/awake" + i, message("early").build()).confirmed();
+    }
+    flood(0, 10);
+    assertThat(complete.read()).hasSize(1_110);
+    assertThat(behind.read(1_105)).hasSize(1_105);
+    engine.broker.close();
+    engine = Engine.on(CONFIG, log.crash(0), time);
+
+    assertThat(complete.connect(engine).read()).isEmpty();
+    assertThat(behind.connect(engine).read()).containsExactly("GAP");
+  }
+
+  @Test
+  void explainDoesNotSayThatASubscriberStartedAfterALightMessage() {
+    Page page = page("d/#");
+    send("d/a", "1");
+    assertThat(page.read()).containsExactly("1");
+
+    assertThat(engine.broker.admin().explainMessage("d/a", 0, 0).toString())
+        .contains("is done with it")
+        .doesNotContain("started after");
   }
 
   @Test

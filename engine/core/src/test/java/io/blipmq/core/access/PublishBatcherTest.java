@@ -30,7 +30,7 @@ class PublishBatcherTest implements PublishBatcher.Owner {
 
   private final List<Engine.Answer> answers = new ArrayList<>();
   private Engine engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
-  private final PublishBatcher batcher = engine.broker.batcher(this);
+  private final PublishBatcher batcher = new PublishBatcher(this);
   private Runnable published = () -> {};
 
   @Override

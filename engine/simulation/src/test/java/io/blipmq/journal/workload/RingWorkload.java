@@ -152,7 +152,7 @@ public final class RingWorkload implements SimulationWorkload, PublishBatcher.Ow
     boolean listens = qos == QoS.AT_LEAST_ONCE || random.nextBoolean();
     SimulationTrace.say("ring: publish from message %d on, %s", sent.size(), qos);
     List<BrokerTopic> topics = TOPICS.stream().map(this::topic).toList();
-    var batcher = world.broker().batcher(this);
+    var batcher = new PublishBatcher(this);
     for (int round = random.nextInt(MAX_ROUNDS); round >= 0; round--) {
       for (BrokerTopic topic : topics) {
         for (int run = random.nextInt(8) == 0 ? 2 : 1; run > 0; run--) {

@@ -22,26 +22,24 @@ record Sensors(SimulationWorld world, List<ModelMessage> published) {
   void publish(List<ModelMessage> messages) {
     Set<Integer> late = new HashSet<>();
     PublishBatcher batcher =
-        world
-            .broker()
-            .batcher(
-                new PublishBatcher.Owner() {
-                  @Override
-                  public PublishListener listenerFor(String topic, Message message) {
-                    ModelMessage one = published.get(ModelMessage.idOf(message));
-                    late.add(one.id);
-                    return world.listener((_, refusal) -> answer(one, refusal));
-                  }
+        new PublishBatcher(
+            new PublishBatcher.Owner() {
+              @Override
+              public PublishListener listenerFor(String topic, Message message) {
+                ModelMessage one = published.get(ModelMessage.idOf(message));
+                late.add(one.id);
+                return world.listener((_, refusal) -> answer(one, refusal));
+              }
 
-                  @Override
-                  public void published() {}
-                });
+              @Override
+              public void published() {}
+            });
     batcher.options(Durability.MEMORY, 0, Routing.byKey());
     for (ModelMessage one : messages) {
       try {
         BrokerTopic topic = world.access().topicUnlessLight(one.topic);
         if (topic == null) {
-          batcher.addLight(one.topic, one.message);
+          batcher.addLight(world.broker().lightTopics(), one.topic, one.message);
         } else {
           batcher.add(topic, one.message, null);
         }
