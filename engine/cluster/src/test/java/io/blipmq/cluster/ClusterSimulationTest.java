@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.core.delivery.TailPath;
 import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.RestingTopics;
 import io.blipmq.core.topic.HistoryRing;
@@ -69,6 +70,7 @@ final class ClusterSimulationTest {
       assertThat(reached)
           .contains(RestingTopics.Path.values())
           .contains(LightTopics.Path.values())
+          .contains(TailPath.DELIVERED_LIGHT)
           .contains(OrderWorkload.Path.values());
     }
   }

@@ -31,7 +31,6 @@ import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Epochs;
-import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.MemoryStats;
 import io.blipmq.core.registry.PendingDeadLetters;
@@ -301,10 +300,6 @@ public final class Broker implements AutoCloseable {
    */
   public BrokerTopic topic(String name) {
     return registry.topic(name);
-  }
-
-  public LightTopics lightTopics() {
-    return topics.light();
   }
 
   /** Returns the size limit, for callers that hold a message before they publish it. */

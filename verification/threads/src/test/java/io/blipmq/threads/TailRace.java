@@ -115,7 +115,7 @@ final class TailRace {
             Message.builder(Integer.toString(i)).qos(QoS.AT_MOST_ONCE).createdMillis(1).build();
         BrokerTopic awake = broker.access(LocalCaller.BROKER).topicUnlessLight(name);
         if (awake == null) {
-          batcher.addLight(broker.lightTopics(), name, message);
+          batcher.addLight(broker.access(LocalCaller.BROKER), name, message);
         } else {
           batcher.add(awake, message, null);
         }

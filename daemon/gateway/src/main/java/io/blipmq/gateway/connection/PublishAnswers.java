@@ -5,6 +5,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
@@ -34,7 +35,7 @@ public final class PublishAnswers {
   private final long maxBytes;
   private final int maxCount;
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
-  private final GatewayServices services;
+
   private final PublishBatcher batcher = new PublishBatcher(new BatchOwner());
   private @Nullable BiFunction<String, Message, Answer> lateAnswers;
   private @Nullable PublishedTopics topics;
@@ -56,7 +57,7 @@ public final class PublishAnswers {
       ChannelExecutor executor,
       int maxCount) {
     this.pacing = services.connections().pacing().publisher(mailbox, executor);
-    this.services = services;
+
     this.mailbox = mailbox;
     this.gate = gate;
     this.maxBytes = services.limits().maxUnconfirmedBytes();
@@ -174,9 +175,9 @@ public final class PublishAnswers {
   }
 
   /** Adds a QoS 0 message for which {@link PublishedTopics#unlessLight} has found no topic. */
-  public void batchLight(String topic, Message message) {
+  public void batchLight(BrokerAccess broker, String topic, Message message) {
     publishing = true;
-    batcher.addLight(services.broker().lightTopics(), topic, message);
+    batcher.addLight(broker, topic, message);
     publishing = false;
   }
 

@@ -88,7 +88,8 @@ public final class PublishedTopics {
     return known == null || known.deleted() || !known.name().equals(name) ? null : known;
   }
 
-  private BrokerAccess checked(Access access) {
+  /** Returns the broker as this client may use it. */
+  public BrokerAccess checked(Access access) {
     return RemoteCaller.broker(services, access, client);
   }
 

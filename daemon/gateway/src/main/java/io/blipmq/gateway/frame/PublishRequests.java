@@ -56,7 +56,7 @@ final class PublishRequests {
       if (topic == null) {
         answers.batchOptions(header.atLeast(), deadlineNanos(header), header.routing());
         batchWaits = inTurn;
-        messages.forEach(message -> answers.batchLight(name, message));
+        messages.forEach(message -> answers.batchLight(topics.checked(access), name, message));
         return;
       }
       // A journal record has one sequence number, so numbered frames cannot share a record.

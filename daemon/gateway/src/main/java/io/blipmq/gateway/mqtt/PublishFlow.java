@@ -153,7 +153,7 @@ final class PublishFlow {
                   MessageMapping.message(
                       publish, noLocal ? session.pseudonym : null, readMillis()));
       if (target == null) {
-        answers.batchLight(topic, message);
+        answers.batchLight(topics.checked(peer.access()), topic, message);
         return;
       }
       Answer answer = unanswered ? null : new Answer(publish, topic, !target.isSubscribed());

@@ -15,6 +15,7 @@ import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
@@ -72,6 +73,10 @@ public final class BrokerAccess {
     caller.checkPublish(topic);
     admin.mirrored().checkPublish(topic);
     return registry.topicUnlessLight(topic);
+  }
+
+  LightTopics lightTopics() {
+    return registry.topics().light();
   }
 
   /** Publishes messages as one record to a topic's first partition. */

@@ -92,12 +92,12 @@ public final class PublishBatcher {
    * Adds a QoS 0 publish without a listener, for which {@link BrokerAccess#topicUnlessLight} has
    * found no topic. It may flush the earlier ones. The routing must not name a partition.
    */
-  public void addLight(LightTopics topics, String topic, Message message) {
+  public void addLight(BrokerAccess broker, String topic, Message message) {
     LightBatch open = lightBatch;
     if (open == null || open.names.size() == MAX_LIGHT_MESSAGES) {
       int size = open == null ? 1 : MAX_LIGHT_MESSAGES;
       flush();
-      open = new LightBatch(topics, new ArrayList<>(size), new ArrayList<>(size));
+      open = new LightBatch(broker.lightTopics(), new ArrayList<>(size), new ArrayList<>(size));
       lightBatch = open;
     }
     open.names.add(topic);

@@ -47,7 +47,7 @@ public final class LightStore {
   private static final int VISITS_PER_LOCK = 1_000;
 
   final Object lock;
-  final LightTable table = new LightTable();
+  final LightTable table;
 
   private final Registry registry;
   private final EngineServices services;
@@ -75,10 +75,11 @@ public final class LightStore {
     this.lock = lock;
     this.services = registry.services();
     this.budget = services.historyBudget();
+    this.table = new LightTable(services.nanos());
     boolean keeps = !history.equals(TopicRules.NO_HISTORY);
     long messages = history.messages() == 0 ? Integer.MAX_VALUE : history.messages();
     this.maxMessages = keeps ? Math.clamp(messages, 1, Integer.MAX_VALUE) : 0;
-    this.maxCapacity = history.bytes();
+    this.maxCapacity = history.bytes() / services.environment().limitDivisor();
   }
 
   /** Returns the number of topics. Takes no lock. */

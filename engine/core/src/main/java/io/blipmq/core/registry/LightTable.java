@@ -15,15 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PrimitiveIterator;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The light topics by name. Not thread-safe.
  *
- * <p>The index is an array of numbers, so adding a topic allocates nothing. Its hash has a random
- * seed, so that nobody can choose names that collide. Topics are sorted by name only when somebody
- * asks for that order, because most topics of a flood are gone before then.
+ * <p>The index is an array of numbers, so adding a topic allocates nothing. Its hash has a seed
+ * that clients do not know, so they cannot choose names that collide. Topics are sorted by name
+ * only when somebody asks for that order, because most topics of a flood are gone before then.
  */
 final class LightTable {
   private static final VarHandle LONGS =
@@ -76,7 +75,7 @@ final class LightTable {
     }
   }
 
-  private final long seed = ThreadLocalRandom.current().nextLong();
+  private final long seed;
 
   private @Nullable Row[] slots = new Row[MIN_SLOTS];
 
@@ -97,6 +96,10 @@ final class LightTable {
 
   private SortedIds byName = SortedIds.byPlace();
   private BitSet unsorted = new BitSet();
+
+  LightTable(long seed) {
+    this.seed = mix(seed);
+  }
 
   int size() {
     return usedSlots - freeCount;

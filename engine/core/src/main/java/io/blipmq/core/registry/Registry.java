@@ -366,13 +366,13 @@ public final class Registry {
                       !(start instanceof StartPosition.Latest
                           || start instanceof StartPosition.LastCommitted))
                   .isPresent();
-          if (group.isEmpty() && replays) {
-            topics.resting().wake(pattern, 0);
-          }
           boolean atLatest =
               options.start().filter(StartPosition.Latest.class::isInstance).isPresent();
           if (!pattern.isEmpty() && (replays || (group.isPresent() && !atLatest))) {
             topics.light().wake(pattern, 0);
+          }
+          if (group.isEmpty() && replays) {
+            topics.resting().wake(pattern, 0);
           }
           return subscriptions.create(pattern, group, options, settings, manner);
         };
@@ -386,13 +386,14 @@ public final class Registry {
    * RestingTopics#wake(String, long)}. Under the registry lock.
    */
   public void wake(Collection<String> patterns, long fromArrival) {
+    // They come first, because making room for them may put other topics to rest.
+    patterns.forEach(pattern -> topics.light().wake(pattern, fromArrival));
     if (topics.rows().size() > 0) {
       expiry.withRoom(() -> {
         patterns.forEach(pattern -> topics.resting().wake(pattern, fromArrival));
         return patterns;
       });
     }
-    patterns.forEach(pattern -> topics.light().wake(pattern, fromArrival));
   }
 
   /** Keeps the topics of a subscription awake, so that each has a cursor id. Under the lock. */

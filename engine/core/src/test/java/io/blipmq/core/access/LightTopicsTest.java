@@ -72,7 +72,7 @@ final class LightTopicsTest implements PublishBatcher.Owner {
     PublishBatcher batcher = new PublishBatcher(this);
     BrokerTopic awake = engine.broker.access(LocalCaller.BROKER).topicUnlessLight(topic);
     if (awake == null) {
-      batcher.addLight(engine.broker.lightTopics(), topic, message);
+      batcher.addLight(engine.broker.access(LocalCaller.BROKER), topic, message);
     } else {
       batcher.add(awake, message, null);
     }
@@ -187,6 +187,19 @@ final class LightTopicsTest implements PublishBatcher.Owner {
 
       assertThat(page.connect(engine).read()).isEqualTo(numbers(from, from + 500));
     }
+  }
+
+  @Test
+  void aResumeGetsTheMessagesOfRestingAndLightTopics() {
+    Page page = page("d/#");
+    page.cut();
+    for (int i = 0; i < 500; i++) {
+      engine.publish("d/order" + i, message("" + i).qos(QoS.AT_LEAST_ONCE).build()).confirmed();
+    }
+    passSeconds(15);
+    flood(500, 1_000);
+
+    assertThat(page.connect(engine).read()).containsExactlyInAnyOrderElementsOf(numbers(0, 1_000));
   }
 
   @Test

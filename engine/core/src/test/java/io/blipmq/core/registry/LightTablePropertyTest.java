@@ -20,7 +20,7 @@ final class LightTablePropertyTest {
   private static final List<String> PREFIXES = List.of("t/", "tür/", "t\uD83D\uDE00/", "t\uFF21/");
 
   private final ArrivalClock clock = Engine.inMemory().services().arrivals();
-  private final LightTable table = new LightTable();
+  private final LightTable table = new LightTable(1);
   private final TreeMap<String, Row> model = new TreeMap<>();
 
   /** The mask makes hashes collide, at the end of the index too. */

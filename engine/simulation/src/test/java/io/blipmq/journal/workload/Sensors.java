@@ -39,7 +39,7 @@ record Sensors(SimulationWorld world, List<ModelMessage> published) {
       try {
         BrokerTopic topic = world.access().topicUnlessLight(one.topic);
         if (topic == null) {
-          batcher.addLight(world.broker().lightTopics(), one.topic, one.message);
+          batcher.addLight(world.access(), one.topic, one.message);
         } else {
           batcher.add(topic, one.message, null);
         }

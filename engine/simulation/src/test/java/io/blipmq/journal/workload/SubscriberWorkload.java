@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private static final String FILLER = "filler";
   private static final int PARTITIONS = 3;
   private static final int MAX_SUBSCRIBERS = 4;
+  private static final int MAX_SENSORS = 120;
   private static final int MAX_MESSAGES = 1_000;
   private static final int MAX_DELAY_MILLIS = 5_000;
 
@@ -95,7 +97,9 @@ public final class SubscriberWorkload implements SimulationWorkload {
     actions.always(10, () -> publish(any(topics), message -> {}));
     actions.add(2, this::burst);
     if (!sensorTopics.isEmpty()) {
-      actions.always(10, this::sense);
+      actions.always(
+          8, () -> sense(random.nextBoolean() ? sensorTopics : List.of(any(sensorTopics))));
+      actions.always(4, withAny(this::watchNewSensors));
       actions.add(1, () -> publish(any(sensorTopics), message -> {}));
       actions.add(1, () -> purge(any(sensorTopics)));
       actions.add(1, () -> delete(any(sensorTopics)));
@@ -165,9 +169,22 @@ public final class SubscriberWorkload implements SimulationWorkload {
     }
   }
 
-  private void sense() {
+  /** A reader with cursors would wake their topics, so only one subscriber stays. */
+  private void watchNewSensors(SubscriberConnection viewer) {
+    connections.stream().filter(one -> !one.equals(viewer)).forEach(SubscriberConnection::cut);
+    if (sensorTopics.size() < MAX_SENSORS && catchUp(viewer, false)) {
+      int first = sensorTopics.size();
+      IntStream.rangeClosed(first + 1, first + 8).forEach(i -> sensorTopics.add(SENSORS + i));
+      sense(sensorTopics.subList(first, first + 8));
+      if (random.nextInt(3) == 0) {
+        sensorTopics.subList(first, first + 4).forEach(this::delete);
+      }
+      catchUp(viewer, false);
+    }
+  }
+
+  private void sense(List<String> some) {
     start();
-    List<String> some = random.nextBoolean() ? sensorTopics : List.of(any(sensorTopics));
     List<ModelMessage> batch = new ArrayList<>();
     for (int i = random.nextInt(24); i >= 0 && published.size() < MAX_MESSAGES; i--) {
       batch.add(model(any(some), 0, message(size(), true)));

@@ -106,7 +106,8 @@ public final class TailBudget {
 
   boolean hasRoomForLight(long tailBytes) {
     long limit = services.budget().limitBytes();
-    return tailBytes < limit / LIGHT_DIVISOR && chargedLightBytes < limit / ALL_LIGHT_DIVISOR;
+    return tailBytes * services.environment().limitDivisor() < limit / LIGHT_DIVISOR
+        && chargedLightBytes < limit / ALL_LIGHT_DIVISOR;
   }
 
   /** Returns whether a new entry may keep its published message. Requires the index lock. */
