@@ -230,11 +230,12 @@ public final class LightStore {
     count(row, now, now - row.topic.capacity() + latestBytes, growing ? (long) GROWTH * now : now);
   }
 
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the holder of the registry lock writes
   private void count(Row row, int counted, int minimum, long demand) {
     int more = counted - row.countedBytes;
     services.budget().take(more);
     budget.report(row.demandBytes, demand, more, Math.max(0, more));
-    bytes = bytes + more;
+    bytes += more;
     minimumBytes += minimum - row.minimumBytes;
     row.countedBytes = counted;
     row.minimumBytes = minimum;
