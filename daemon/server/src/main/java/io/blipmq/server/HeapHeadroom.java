@@ -40,7 +40,7 @@ final class HeapHeadroom {
   /** The option's usual value while the small one applies; otherwise null. */
   private @Nullable String usual;
 
-  /** The same for the maximum, which stays null if the user has set that option. */
+  /** This holds the usual MaxHeapFreeRatio while the broker has lowered it, or else null. */
   private @Nullable String usualMax;
 
   HeapHeadroom(LongSupplier heapBytes) {
