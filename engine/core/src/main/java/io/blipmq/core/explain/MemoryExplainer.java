@@ -32,9 +32,11 @@ record MemoryExplainer(EngineView engine) {
     Map<PartitionReader, Long> messageBytes = new HashMap<>();
     for (BrokerTopic topic : engine.topics()) {
       long bytes = 0;
+      boolean awaited = false;
       for (Partition partition : topic.partitions()) {
         Usage usage = partition.memoryEviction().usage();
         bytes += usage.bytes();
+        awaited |= !usage.unread().isEmpty();
         for (Unread backlog : usage.unread()) {
           if (backlog.reader() instanceof Cursor cursor) {
             unread.merge(cursor.subscription(), backlog.bytes(), Long::sum);
@@ -45,7 +47,8 @@ record MemoryExplainer(EngineView engine) {
         }
       }
       long all = bytes;
-      users.add(new User(all, () -> topic(topic, all)));
+      boolean hasBacklog = awaited;
+      users.add(new User(all, () -> topic(topic, all, hasBacklog)));
     }
     for (Subscription subscription : engine.subscriptions()) {
       long bytes = new SubscriptionReport(subscription).heldBytes();
@@ -116,16 +119,34 @@ record MemoryExplainer(EngineView engine) {
         .about(subscription.pattern(), subscription.name());
   }
 
-  private Finding topic(BrokerTopic topic, long bytes) {
+  private static Finding topic(BrokerTopic topic, long bytes, boolean hasBacklog) {
     long inMemory =
         topic.partitions().stream().mapToLong(one -> one.visible() - one.firstInMemory()).sum();
+    boolean retains = topic.options().retention().isPresent();
+    String purpose;
+    String remedy;
+    if (hasBacklog) {
+      purpose = "for subscriptions that are behind and for future subscriptions";
+      remedy =
+          retains
+              ? "Consume the backlog, or shorten the topic's retention."
+              : "Consume the backlog.";
+    } else if (retains) {
+      purpose = "within the topic's retention";
+      remedy = "Shorten the topic's retention.";
+    } else if (topic.hasDeadLetters()) {
+      purpose = "as dead letters";
+      remedy = "Resend or discard any that are pending.";
+    } else {
+      purpose = "as history for future subscriptions";
+      remedy = "";
+    }
     return finding(
             "memory-of-topic",
             "Topic %s holds %s".formatted(topic.name(), Amounts.bytes(bytes)),
-            "%s in memory, for subscriptions that are behind and for future"
-                    .formatted(Plural.subject(inMemory, "message", "is", "are"))
-                + " subscriptions.",
-            "Consume the backlog, or shorten the topic's retention.")
+            "%s in memory, %s."
+                .formatted(Plural.subject(inMemory, "message", "is", "are"), purpose),
+            remedy)
         .about(topic.name());
   }
 

@@ -3,7 +3,9 @@ package io.blipmq.core.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,6 +198,43 @@ final class GroupExplanationTest {
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple("audit", "group-without-consumers"),
             org.assertj.core.groups.Tuple.tuple("billing", "group-moving"));
+  }
+
+  private Finding memoryOfOrders() {
+    return engine.broker.explainer().memory().findings().stream()
+        .filter(one -> one.code().equals("memory-of-topic") && one.topic().equals("orders"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void historyInMemoryNeedsNoRemedy() {
+    engine.publish("orders", "a");
+    assertThat(memoryOfOrders().why()).contains("history").doesNotContain("behind");
+    assertThat(memoryOfOrders().remedy()).isEmpty();
+  }
+
+  @Test
+  void onlyAnUnreadMessageIsABacklogToConsume() {
+    var reader = engine.reader("orders", SubscribeOptions.group("billing"));
+    engine.publish("orders", "a");
+    assertThat(memoryOfOrders().remedy()).isEqualTo("Consume the backlog.");
+    reader.ackAll(reader.poll());
+    assertThat(memoryOfOrders().remedy()).isEmpty();
+  }
+
+  @Test
+  void aRetentionIsNamedOnlyIfTheTopicHasOne() {
+    engine
+        .broker
+        .admin()
+        .create("orders", TopicOptions.defaults().withRetention(Retention.ofMessages(10)));
+    var reader = engine.reader("orders", SubscribeOptions.group("billing"));
+    engine.publish("orders", "a");
+    assertThat(memoryOfOrders().remedy())
+        .isEqualTo("Consume the backlog, or shorten the topic's retention.");
+    reader.ackAll(reader.poll());
+    assertThat(memoryOfOrders().remedy()).isEqualTo("Shorten the topic's retention.");
   }
 
   @Test
