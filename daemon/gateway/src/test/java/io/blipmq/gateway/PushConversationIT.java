@@ -10,10 +10,13 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
+import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.Incidents;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.PublishHeader;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
+import io.blipmq.wire.Tags;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +46,21 @@ final class PushConversationIT {
       fresh.send(9, new ClientFrame.Auth("any"));
       assertThat(fresh.expect(9, ServerFrame.Ok.class).value()).isZero();
     }
+  }
+
+  @Test
+  void askingWhetherAGroupOrTopicExistsIsNoIncident() {
+    Tags group = Tags.NONE.with("pattern", "prices/#").with("group", "shop");
+    String missing = "there is no group shop of prices/#; see the list of groups";
+    peer.send(1, new ClientFrame.Call("group.settings", group)).expectNack(1, 410, missing);
+    peer.send(2, new ClientFrame.Stats(ClientFrame.Stats.What.TOPIC, "prices"));
+    assertThat(peer.expect(2, ServerFrame.Nack.class).code()).isEqualTo(404);
+    Incidents incidents = server.gateway().stats().incidents();
+    assertThat(incidents.counts()).isEmpty();
+    peer.send(3, new ClientFrame.Call("group.pause", group)).expectNack(3, 410, missing);
+    assertThat(incidents.counts())
+        .extracting(Incidents.Count::cause)
+        .containsExactly(Cause.NOT_FOUND);
   }
 
   @Test

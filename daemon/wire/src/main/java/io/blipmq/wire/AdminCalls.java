@@ -60,6 +60,9 @@ import java.util.function.Supplier;
  * frames. Thread-safe.
  */
 public abstract class AdminCalls implements Admin, RetainedSource<Message>, TopicPatch.Target {
+  /** The operation that reads a group's settings, and so tells whether the group exists. */
+  public static final String GROUP_SETTINGS = "group.settings";
+
   private static final String TOPIC = "topic";
   private static final String PATTERN = "pattern";
   private static final String GROUP = "group";
@@ -89,7 +92,7 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
       case "topic.preview_purge" -> rows(admin.previewPurge(topic(in), in.numbers("up_to")));
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
       case "retained.list" -> page(retainedPage(admin, in), AdminTags::row);
-      case "group.settings" -> List.of(settingsTags(admin.groupSettings(pattern(in), group(in))));
+      case GROUP_SETTINGS -> List.of(settingsTags(admin.groupSettings(pattern(in), group(in))));
       case "group.alter" -> none(() -> admin.alterGroup(pattern(in), group(in), settings(in)));
       case "group.stats" -> List.of(AdminTags.row(admin.groupStats(pattern(in), group(in))));
       case "group.jobs" ->
@@ -242,7 +245,7 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
 
   @Override
   public GroupSettings groupSettings(String pattern, String group) {
-    return settings(call("group.settings", ofGroup(pattern, group)).getFirst());
+    return settings(call(GROUP_SETTINGS, ofGroup(pattern, group)).getFirst());
   }
 
   private static GroupSettings settings(Tags tags) {

@@ -139,15 +139,16 @@ final class AdminRequests {
       slowly(correlationId, admin -> replaced.thenApply(done -> results(List.of())).join());
       return;
     }
-    slowly(
-        correlationId,
+    Work work =
         admin ->
             results(
                 AdminCalls.serve(
                     admin,
                     () -> admin.backups().forClient(connection.client()::isClosed),
                     call.operation(),
-                    call.arguments())));
+                    call.arguments()));
+    boolean isProbe = call.operation().equals(AdminCalls.GROUP_SETTINGS);
+    slowly(correlationId, isProbe ? new Probe(work) : work);
   }
 
   private ServerFrame announce(Tags in) {
@@ -184,7 +185,7 @@ final class AdminRequests {
         switch (frame.what()) {
           case BROKER -> admin -> List.of(StatsReply.of(connection.services().broker().stats()));
           case TOPICS -> new TopicPages();
-          case TOPIC -> admin -> replies(List.of(admin.describe(frame.topic())), true);
+          case TOPIC -> new Probe(admin -> replies(List.of(admin.describe(frame.topic())), true));
         });
   }
 
@@ -278,6 +279,26 @@ final class AdminRequests {
 
     /** Called on the event loop after each run. */
     default void ran(boolean answered) {}
+
+    /** Returns whether this error is an ordinary answer, which is neither logged nor counted. */
+    default boolean expects(ErrorCode error) {
+      return false;
+    }
+  }
+
+  /**
+   * A request with which healthy clients, such as bridges, learn whether a topic or group exists.
+   */
+  private record Probe(Work work) implements Work {
+    @Override
+    public List<? extends ServerFrame> run(Administration admin) {
+      return work.run(admin);
+    }
+
+    @Override
+    public boolean expects(ErrorCode error) {
+      return error == ErrorCode.TOPIC_NOT_FOUND || error == ErrorCode.SUBSCRIPTION_NOT_FOUND;
+    }
   }
 
   /** Ends the waits for jobs and frees the claim when the connection has closed. */
@@ -382,7 +403,8 @@ final class AdminRequests {
         waiting.removeFirst();
       }
       for (ServerFrame answer : answers) {
-        if (answer instanceof ServerFrame.Nack(int code, String text)) {
+        if (answer instanceof ServerFrame.Nack(int code, String text)
+            && !work.expects(ErrorCode.of(code))) {
           Nacks.write(outbound, correlationId, code, text);
         } else if (correlationId != 0 || !(answer instanceof ServerFrame.Ok)) {
           ServerFrameEncoder.encode(outbound.buffer(), correlationId, answer);
