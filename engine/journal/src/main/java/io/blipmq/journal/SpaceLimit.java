@@ -88,14 +88,16 @@ final class SpaceLimit {
   /**
    * Resent dead letters may exceed the limit by an eighth, or by two segments if that is more. Dead
    * letters can fill the journal, and their space is freed only after they have been copied.
-   * Results share that margin, because their jobs are settled only after them.
+   * Results share that margin, because their jobs are settled only after them. Moves between lists
+   * get half of it, because a worker moves a job before it settles the job.
    */
   private long limit(LogRecord record, Margin margin) {
     boolean resent = record instanceof LogRecord.Publish publish && publish.isResent();
+    boolean moved = record instanceof LogRecord.Publish publish && publish.isMoved();
     long whole = Math.max(maxBytes / 8, 2 * segmentBytes);
     long bytes =
         switch (margin) {
-          case NONE -> resent ? whole : 0;
+          case NONE -> resent ? whole : moved ? whole / 2 : 0;
           case HALF -> whole / 2;
           case WHOLE -> whole;
           case UNLIMITED -> Long.MAX_VALUE;

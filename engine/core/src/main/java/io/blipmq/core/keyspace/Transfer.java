@@ -3,6 +3,8 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Routing;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.util.List;
@@ -11,7 +13,8 @@ import java.util.function.Consumer;
 
 /**
  * Pushes values in flight to a list, and acknowledges them once the push is stored. A crash in
- * between leaves them in both lists, never in neither.
+ * between leaves them in both lists, never in neither. The push may exceed the journal's limit,
+ * because the workers that could free its space must move their jobs first.
  *
  * @param done gets the error, if any, by any thread; the values are then still in flight
  */
@@ -19,7 +22,14 @@ record Transfer(
     List<Element> elements, ListQueue target, boolean left, Consumer<Optional<BlipException>> done)
     implements PublishListener {
   void start() {
-    var copies = Publication.of(elements.stream().map(Element::copy).toList());
+    var copies =
+        new Publication(
+            elements.stream().map(Element::copy).toList(),
+            Durability.MEMORY,
+            Publication.DEADLINE_NANOS,
+            0,
+            LogRecord.Publish.MOVED,
+            Routing.byKey());
     target.arriving.incrementAndGet();
     try {
       target.topic.publish(target.topic.partitions().getFirst(), copies, this);

@@ -36,6 +36,9 @@ public sealed interface LogRecord {
     /** The sequence of a message that a schedule has published; no producer can have it. */
     public static final long SCHEDULED = -1;
 
+    /** The sequence of values that move from another list. Only an append considers it. */
+    public static final long MOVED = -2;
+
     /** The topic number under which errors of failed attempts are stored, a partition per group. */
     public static final int ERRORS = Integer.MIN_VALUE;
 
@@ -45,6 +48,11 @@ public sealed interface LogRecord {
     /** Whether a schedule published the message; its headers name the schedule and the due time. */
     public boolean isScheduled() {
       return producer == 0 && sequence == SCHEDULED;
+    }
+
+    /** Whether the messages are copies of values that leave their list once this is stored. */
+    public boolean isMoved() {
+      return producer == 0 && sequence == MOVED;
     }
 
     /** Whether the record holds a resent dead letter; publishers cannot set {@link #ONLY_FOR}. */

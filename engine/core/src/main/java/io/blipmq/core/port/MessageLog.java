@@ -147,7 +147,7 @@ public interface MessageLog extends AutoCloseable {
     }
   }
 
-  /** How far a record may exceed the log's limit. Only the results of jobs may. */
+  /** How far a record with the results of jobs may exceed the log's limit. */
   enum Margin {
     NONE,
     /** For results that have waited in memory. They leave the other half to {@link #WHOLE}. */
