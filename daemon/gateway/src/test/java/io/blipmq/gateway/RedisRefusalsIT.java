@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Permissions;
@@ -9,7 +10,10 @@ import io.blipmq.gateway.connection.auth.Principal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the refusals that Redis clients get, and which of them reach the operator. */
 final class RedisRefusalsIT {
@@ -29,6 +33,31 @@ final class RedisRefusalsIT {
                   : Principal.ANYONE);
         }
       };
+
+  @ParameterizedTest
+  @CsvSource({"'', 3", "MAXLEN 3, 3", "MAXLEN 2, 2", "MINID 1, 3", "MINID 9999999999999, 0"})
+  void anAppendThatAFullJournalRefusesStillTrims(String trim, int left) {
+    AtomicBoolean full = new AtomicBoolean();
+    var log =
+        new ScriptedLog() {
+          @Override
+          void published(AppendListener listener) {
+            if (full.get()) {
+              listener.failed(new BlipException.StorageFull("full"));
+            } else {
+              super.published(listener);
+            }
+          }
+        };
+    try (var running = RunningGateway.withLog(log);
+        var redis = new RedisPeer(running.port())) {
+      for (int i = 0; i < 3; i++) {
+        assertThat(redis.call("XADD s * n " + i)).endsWith("-" + i);
+      }
+      full.set(true);
+      redis.fails(("XADD s " + trim).strip() + " * n 3", "OOM").is("XLEN s", ":" + left);
+    }
+  }
 
   @Test
   void aReaderCannotChangeTheTypeOfAKey() {

@@ -59,12 +59,12 @@ final class AppendReply extends Mailbox.Letter implements PublishListener {
 
   @Override
   protected void read() {
-    reply.complete(refusal != null ? refusal : accepted());
+    reply.complete(answer());
   }
 
-  private Reply accepted() {
+  private Reply answer() {
     try {
-      return appended.reply(firstOffset, stampMillis);
+      return refusal != null ? appended.refused(refusal) : appended.reply(firstOffset, stampMillis);
     } catch (RedisError e) {
       return e;
     } catch (BlipException e) {

@@ -230,15 +230,15 @@ public final class Streams {
   }
 
   /**
-   * Trims a stream after an append, if the caller may destroy its entries. The entry is already
-   * stored, so a refusal is only logged, once for each stream. May read from the journal.
+   * Trims a stream after an append, if the caller may destroy its entries. The append has its
+   * outcome, so a refusal is only logged, once for each stream. May read from the journal.
    *
-   * @param offset the offset of the appended entry
+   * @param end the offset after the appended entry, or the stream's end if the append was refused
    */
-  public void trimAfterAppend(Caller caller, BrokerTopic topic, TrimRule rule, long offset) {
+  public void trimAfterAppend(Caller caller, BrokerTopic topic, TrimRule rule, long end) {
     Stream stream = of(topic);
     try {
-      long before = rule.offset(stream, offset + 1);
+      long before = rule.offset(stream, end);
       if (before <= stream.reader().first()) {
         return;
       }

@@ -6,6 +6,7 @@ import io.blipmq.core.keyspace.Publisher;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.redis.resp.Arguments;
+import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -78,14 +79,19 @@ public interface Client extends Publisher {
   /** Runs tasks on the connection's event loop, also after its end. Any thread may use it. */
   Executor loop();
 
-  /** Makes the reply to an append that was confirmed. On the event loop. */
+  /** Makes the reply to an append. On the event loop. */
   @FunctionalInterface
   interface Appended {
-    /** Returns the reply. The timestamp is 0 unless the topic stamps its messages. */
+    /** Returns the reply to a confirmation. The timestamp is 0 unless the topic stamps messages. */
     Reply reply(long firstOffset, long stampMillis);
 
     /** Called under the engine's lock once the messages have offsets, before they are visible. */
     default void placed(long firstOffset) {}
+
+    /** Returns the reply to an append that was refused. */
+    default Reply refused(RedisError error) {
+      return error;
+    }
   }
 
   /** Is told whether a reply was written. Called once, on the event loop. */

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.keyspace.StreamEraser;
@@ -41,30 +42,44 @@ record WriteCommands(StreamCommands streams) {
     return client.append(
         topic,
         message,
-        (offset, millis) -> trimmed(client, topic, trim.rule(), offset, id(offset, millis)));
+        new Client.Appended() {
+          @Override
+          public Reply reply(long offset, long millis) {
+            return trimmed(client, topic, trim.rule(), offset + 1, id(offset, millis));
+          }
+
+          // This trim may be the only one that the stream gets, and so the only way to free space.
+          @Override
+          public Reply refused(RedisError error) {
+            return error.code() == ErrorCode.STORAGE_FULL
+                ? trimmed(
+                    client, topic, trim.rule(), topic.partitions().getFirst().visible(), error)
+                : error;
+          }
+        });
   }
 
   private static Reply id(long offset, long millis) {
     return out -> out.bulk(millis + "-" + offset);
   }
 
-  /** Trims after an XADD, and returns the XADD's reply. */
-  private Reply trimmed(Client client, BrokerTopic topic, TrimRule rule, long offset, Reply id) {
+  /** Trims after an XADD that has left the stream with this end, and returns the XADD's reply. */
+  private Reply trimmed(Client client, BrokerTopic topic, TrimRule rule, long end, Reply reply) {
     if (!streams.engine().isTrimDue(topic, rule)) {
-      return id;
+      return reply;
     }
     Caller caller;
     try {
       caller = client.caller();
     } catch (BlipException.NotPermitted e) {
       // An XADD that is redone after a crash has no client, and so only adds.
-      return id;
+      return reply;
     }
     return streams.answer(
         client,
         () -> {
-          streams.engine().trimAfterAppend(caller, topic, rule, offset);
-          return id;
+          streams.engine().trimAfterAppend(caller, topic, rule, end);
+          return reply;
         });
   }
 
