@@ -1,5 +1,7 @@
 package io.blipmq.client;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
@@ -83,8 +85,8 @@ final class Attachment {
   /** Whether new deliveries wait in the inbox until the current read from the socket ends. */
   private boolean heldForRead;
 
-  /** Whether a revocation since the last delivery has left a hole among the prefetched ones. */
-  private boolean holeInInbox;
+  /** The cursors whose revocations since the last delivery have left a hole in the inbox. */
+  private final Set<Integer> holesInInbox = new HashSet<>();
 
   private volatile boolean attached;
   private boolean ended;
@@ -248,7 +250,7 @@ final class Attachment {
       CursorState gone = unacked.cursorGone(cursor.cursor());
       if (resumption != null && gone != null) {
         resumption.gone(gone);
-        if (holeInInbox) {
+        if (holesInInbox.remove(gone.cursor())) {
           // The broker's own notice follows the prefetched messages, which are later than the loss.
           inbox.bufferGapFirst(Gap.possible("topic " + gone.topic() + " was deleted"));
           inbox.signal();
@@ -273,7 +275,9 @@ final class Attachment {
     if (creditLeft < 0) {
       return false;
     }
-    holeInInbox = false;
+    if (!holesInInbox.isEmpty()) {
+ holesInInbox.clear();
+}
     unacked.delivered(cursorState, deliveries);
     for (Delivery one : deliveries) {
       bytes.arrived(one.size());
@@ -466,7 +470,9 @@ final class Attachment {
       // The next frame may say that the topic was deleted.
       holdForRead();
     }
-    holeInInbox |= inbox.revoked(ranges);
+    if (inbox.revoked(ranges) && resumption != null) {
+ ranges.forEach(range -> holesInInbox.add(range.cursor().cursor()));
+}
     ranges.forEach(range -> unacked.revoked(range.cursor(), range.from(), range.to()));
     flush();
     return true;

@@ -50,6 +50,9 @@ final class ResumePoint {
     long minCreatedMillis = Long.MAX_VALUE;
     long maxCreatedMillis = Long.MIN_VALUE;
 
+    /** Whether its cursor has ended since the last delivery. */
+    boolean ended;
+
     Partition(Name name) {
       this.name = name;
     }
@@ -159,10 +162,16 @@ final class ResumePoint {
   List<Delivery> received(List<Delivery> deliveries, List<Delivery> finished) {
     Delivery first = deliveries.getFirst();
     Partition partition = find(first);
+    if (partition != null && partition.ended && first.offset() < partition.next) {
+      // Another topic has taken the name.
+      drop(partition);
+      partition = null;
+    }
     if (partition == null) {
       partition = new Partition(new Name(first.topic(), first.partition()));
       partitions.put(partition.name, partition);
     }
+    partition.ended = false;
     boolean filters = partition.next < partition.repeatsBelow;
     List<Delivery> fresh = filters ? new ArrayList<>() : deliveries;
     for (Delivery delivery : deliveries) {
@@ -271,11 +280,18 @@ final class ResumePoint {
     return count > 0;
   }
 
-  /** Forgets a partition whose topic has been deleted. */
+  /**
+   * Notes that a cursor has ended, because its topic rests or has been deleted. The broker does not
+   * say which, and a resting topic's messages can come again until the safe bookmark passes them.
+   */
   void gone(String topic, int number) {
     Partition partition = partitions.get(new Name(topic, number));
-    if (partition != null) {
+    if (partition != null && partition.next < partition.repeatsBelow) {
+      // A topic does not rest before it has been read.
       drop(partition);
+    } else if (partition != null) {
+      finish(partition, 0, Long.MAX_VALUE);
+      partition.ended = true;
     }
   }
 
@@ -300,7 +316,7 @@ final class ResumePoint {
     boolean all = true;
     for (Delivery delivery : discarded) {
       Partition partition = find(delivery);
-      all &= partition != null;
+      all &= partition != null && !partition.ended;
       if (partition != null) {
         unread.add(new Offset(partition, delivery.offset()));
         if (delivery.message().qos() == QoS.AT_MOST_ONCE) {

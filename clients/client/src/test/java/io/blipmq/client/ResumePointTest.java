@@ -247,6 +247,52 @@ final class ResumePointTest {
   }
 
   @Test
+  void whatWasFinishedBeforeItsTopicRestedDoesNotComeAgain() {
+    point.mark("start");
+    receive(at("slow", 0, 0));
+    receive(at(0));
+    point.finish(at(0));
+    point.gone("t", 0);
+    receive(at(1));
+    point.finish(at(1));
+    point.gone("t", 0);
+    reconnect();
+
+    assertThat(receive(at(0), at(1), at(2))).containsExactly(2L);
+  }
+
+  @Test
+  void aTopicThatReplacesADeletedOneHoldsTheBookmarkWithItsOwnOffsets() {
+    point.mark("start");
+    receive(at("slow", 0, 0));
+    receive(at(0), at(1));
+    point.gone("t", 0);
+    assertThat(receive(at(0))).containsExactly(0L);
+    point.mark("a");
+    point.finish(at("slow", 0, 0));
+
+    assertThat(point.bookmark()).isEqualTo("start");
+    reconnect();
+    assertThat(receive(at(0), at(1))).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void aTopicThatIsDeletedBeforeItsRepeatsIsNotAwaited() {
+    point.mark("start");
+    receive(at("slow", 0, 0));
+    receive(at(0), at(1));
+    reconnect();
+    receive(at("slow", 0, 0));
+    receive(at(0));
+    point.gone("t", 0);
+    point.noteRepeats();
+
+    assertThat(point.awaitsRepeats()).isFalse();
+    assertThat(receive(at(1))).containsExactly(1L);
+    assertUnfinished(2);
+  }
+
+  @Test
   void afterASeekEveryMessageIsNew() {
     point.mark("a");
     receive(at(0), at(1));
