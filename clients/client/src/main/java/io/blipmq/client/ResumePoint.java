@@ -32,6 +32,9 @@ final class ResumePoint {
   /** Further segments are merged into the last one, while one delivery stays unfinished. */
   private static final int MAX_SEGMENTS = 2_048;
 
+  /** Beyond so many partitions, one whose cursor ends is forgotten, and its messages can repeat. */
+  static final int MAX_PARTITIONS = 100_000;
+
   private record Name(String topic, int partition) {}
 
   private record Offset(Partition partition, long value) {}
@@ -281,15 +284,18 @@ final class ResumePoint {
   }
 
   /**
-   * Notes that a cursor has ended, because its topic rests or has been deleted. The broker does not
-   * say which, and a resting topic's messages can come again until the safe bookmark passes them.
+   * Notes that a cursor has ended, because its topic rests, is light or has been deleted. The broker does not say which, and a remaining topic's messages can come again until the safe bookmark passes them.
    */
   void gone(String topic, int number) {
     Partition partition = partitions.get(new Name(topic, number));
-    if (partition != null && partition.next < partition.repeatsBelow) {
-      // A topic does not rest before it has been read.
+    if (partition == null) {
+      return;
+    }
+    // A topic does not rest before it has been read.
+    if (partition.next < partition.repeatsBelow || partitions.size() > MAX_PARTITIONS) {
       drop(partition);
-    } else if (partition != null) {
+      open.remove(partition);
+    } else {
       finish(partition, 0, Long.MAX_VALUE);
       partition.ended = true;
     }
@@ -316,7 +322,7 @@ final class ResumePoint {
     boolean all = true;
     for (Delivery delivery : discarded) {
       Partition partition = find(delivery);
-      all &= partition != null && !partition.ended;
+      all &= partition != null;
       if (partition != null) {
         unread.add(new Offset(partition, delivery.offset()));
         if (delivery.message().qos() == QoS.AT_MOST_ONCE) {

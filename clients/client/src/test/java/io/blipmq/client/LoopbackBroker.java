@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.core.topic.LightEntry;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.FsyncPolicy;
@@ -103,6 +104,10 @@ final class LoopbackBroker implements AutoCloseable {
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
         config -> config.withTls(tls),
         logins);
+  }
+
+  boolean isLight(String topic) {
+    return broker.findEntry(topic).orElseThrow() instanceof LightEntry;
   }
 
   int port() {

@@ -122,6 +122,29 @@ final class ResumeIT {
     } while (!seen.getLast().equals(last));
   }
 
+  @Test
+  void getsTheMessagesOfLightTopicsOnceAlthoughAnEarlierOneIsUnsettled() throws Exception {
+    IntStream.range(0, 2_100).forEach(i -> direct.admin().create("t/" + i, TopicOptions.defaults()));
+    Consumer consumer = client.subscribe("t/#", told);
+    publish("t/0", "slow");
+    Delivery slow = take(consumer);
+    List<String> topics = List.of("t/a", "t/a", "t/b", "t/1", "t/a", "t/c");
+    for (String topic : topics) {
+      direct.topic(topic).publish(Message.builder(topic).qos(QoS.AT_MOST_ONCE).build());
+      assertThat(take(consumer).topic()).isEqualTo(topic);
+    }
+    assertThat(broker.isLight("t/a")).isTrue();
+    publish("t/b", "woken");
+    Delivery woken = take(consumer);
+
+    outage(() -> consumer.ack(slow));
+    publish("t/a", "end");
+    finishThrough(consumer, "end");
+
+    assertThat(woken.offset()).isEqualTo(1);
+    assertThat(String.join(" ", seen)).isEqualTo("slow t/a t/a t/b t/1 t/a t/c woken woken end");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "delete, t/gone t/kept, gap t/kept gap end",

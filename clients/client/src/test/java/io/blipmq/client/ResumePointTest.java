@@ -293,6 +293,20 @@ final class ResumePointTest {
   }
 
   @Test
+  void remembersOnlySoManyEndedTopicsWhileADeliveryStaysUnfinished() {
+    point.mark("start");
+    receive(at("slow", 0, 0));
+    for (int i = 1; i <= ResumePoint.MAX_PARTITIONS; i++) {
+      point.finish(at("t" + i, 0, receive(at("t" + i, 0, 0)).getFirst()));
+      point.gone("t" + i, 0);
+    }
+    reconnect();
+
+    assertThat(receive(at("t" + (ResumePoint.MAX_PARTITIONS - 1), 0, 0))).isEmpty();
+    assertThat(receive(at("t" + ResumePoint.MAX_PARTITIONS, 0, 0))).containsExactly(0L);
+  }
+
+  @Test
   void afterASeekEveryMessageIsNew() {
     point.mark("a");
     receive(at(0), at(1));

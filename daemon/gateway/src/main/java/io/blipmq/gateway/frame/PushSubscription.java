@@ -44,6 +44,10 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   private int sweepAtSize = MIN_SWEEP_SIZE;
   private int cursorId = NO_CURSOR;
+
+  /** The topic of the open frame, if it is light. Its cursor ends with the frame. */
+  private @Nullable String lightTopic;
+
   private final List<ClientFrame.Range> revoked = new ArrayList<>(0);
   private int frameStart;
   private int frameCount;
@@ -148,9 +152,12 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   public void gone(Cursor cursor) {
     if (announced.remove(cursor.id())) {
       tellRevoked();
-      ServerFrameEncoder.encode(
-          outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor.id(), 0, ""));
+      writeGone(cursor.id());
     }
+  }
+
+  private void writeGone(int cursor) {
+    ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor, 0, ""));
   }
 
   /** Tells the client immediately which deliveries were revoked. */
@@ -175,7 +182,9 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   @Override
   protected boolean write(
       ByteBuf out, DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
-    if (cursor.id() != cursorId || frameIsFull(out, message)) {
+    if (cursor.id() != cursorId
+        || (lightTopic != null && !lightTopic.equals(cursor.topic()))
+        || frameIsFull(out, message)) {
       endFrame();
       beginFrame(out, cursor);
     }
@@ -210,7 +219,8 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   private void beginFrame(ByteBuf out, DeliverySource cursor) {
     tellRevoked();
-    if (announced.add(cursor.id())) {
+    lightTopic = cursor.id() == DeliverySource.LIGHT_ID ? cursor.topic() : null;
+    if (lightTopic != null || announced.add(cursor.id())) {
       ServerFrameEncoder.encode(
           out, 0, new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), cursor.topic()));
     }
@@ -229,6 +239,10 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
       out.writerIndex(frameStart);
     } else {
       DeliverEncoder.end(out, frameStart, frameCount);
+    }
+    if (lightTopic != null) {
+      writeGone(cursorId);
+      lightTopic = null;
     }
     cursorId = NO_CURSOR;
   }

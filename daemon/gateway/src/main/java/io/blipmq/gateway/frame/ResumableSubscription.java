@@ -49,7 +49,7 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
             frame.options(),
             this,
             broker -> {
-              subscriber = broker.followByCursors(patterns, frame.options(), after, this::ready);
+              subscriber = broker.follow(patterns, frame.options(), after, this::ready);
               subscriber.needCompleteBookmarks();
               return subscriber.consumer();
             });
