@@ -40,7 +40,7 @@ public final class GuideRows {
   /**
    * Every product gets the same array for each message. Vert.x copies it; the other buses do not.
    */
-  private static final byte[] BODY = new byte[256];
+  private static final byte[] BODY = new byte[Integer.getInteger("bytes", 256)];
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -51,17 +51,23 @@ public final class GuideRows {
   private static final int IDLE_REQUESTERS = 1000;
   private static final int IDLE_CONNECTIONS = 100;
 
-  /** The number of topics in a row with "topics". The subscriber reads them with one pattern. */
+  /**
+   * The number of topics in a row with "topics". A row with "new" has one for each message. The
+   * subscriber reads them with one pattern.
+   */
   private static final int TOPICS = 1000;
 
   private final AtomicLong received = new AtomicLong();
-  private final String topic = "t" + System.nanoTime();
+  private final String topic =
+      "t" + System.nanoTime() + "x".repeat(Math.max(0, Integer.getInteger("nameBytes", 20) - 20));
   private final List<String> row;
   private final String address;
+  private final boolean hasManyTopics;
   private int nextName;
 
   private GuideRows(String name, String port) {
     row = List.of(name.split("-"));
+    hasManyTopics = row.contains("topics") || row.contains("new");
     address = "127.0.0.1:" + port;
   }
 
@@ -139,7 +145,7 @@ public final class GuideRows {
 
   private Callable<?> blipMq(BlipMQ in, BlipMQ out) {
     boolean group = row.contains("group") || row.contains("request");
-    String pattern = row.contains("topics") ? topic + "/#" : topic;
+    String pattern = hasManyTopics ? topic + "/#" : topic;
     Consumer consumer = group ? in.subscribe(pattern, "workers") : in.subscribe(pattern);
     Supplier<Message> message =
         row.contains("qos0")
@@ -151,7 +157,7 @@ public final class GuideRows {
       return () -> count(requester.request(topic, message.get(), TIMEOUT));
     }
     listen(consumer, this::count);
-    if (row.contains("topics")) {
+    if (hasManyTopics) {
       Supplier<String> names = namesInTurn("/");
       return row.contains("async")
           ? () -> out.topic(names.get()).publishAsync(message.get())
@@ -165,6 +171,9 @@ public final class GuideRows {
   }
 
   private Supplier<String> namesInTurn(String separator) {
+    if (row.contains("new")) {
+      return () -> topic + separator + nextName++;
+    }
     List<String> names = IntStream.range(0, TOPICS).mapToObj(n -> topic + separator + n).toList();
     return () -> {
       nextName = (nextName + 1) % TOPICS;
@@ -226,23 +235,24 @@ public final class GuideRows {
       throws IOException, InterruptedException, JetStreamApiException, TimeoutException {
     var in = Nats.connect("nats://" + address);
     var out = Nats.connect("nats://" + address);
+    String subjects = hasManyTopics ? topic + ".*" : topic;
+    Supplier<String> names = hasManyTopics ? namesInTurn(".") : () -> topic;
     if (row.contains("jetstream")) {
       in.jetStreamManagement()
-          .addStream(StreamConfiguration.builder().name(topic).subjects(topic).build());
-      in.jetStream().subscribe(topic, in.createDispatcher(), this::count, true);
+          .addStream(StreamConfiguration.builder().name(topic).subjects(subjects).build());
+      in.jetStream().subscribe(subjects, in.createDispatcher(), this::count, true);
       var stream = out.jetStream();
       return row.contains("async")
-          ? () -> stream.publishAsync(topic, BODY)
-          : () -> stream.publish(topic, BODY);
+          ? () -> stream.publishAsync(names.get(), BODY)
+          : () -> stream.publish(names.get(), BODY);
     }
     if (row.contains("request")) {
       in.createDispatcher(request -> in.publish(request.getReplyTo(), BODY)).subscribe(topic);
       in.flush(TIMEOUT);
       return () -> count(out.request(topic, BODY).get());
     }
-    in.createDispatcher(this::count).subscribe(row.contains("topics") ? topic + ".*" : topic);
+    in.createDispatcher(this::count).subscribe(subjects);
     in.flush(TIMEOUT);
-    Supplier<String> names = row.contains("topics") ? namesInTurn(".") : () -> topic;
     return () -> {
       out.publish(names.get(), BODY);
       return out;

@@ -4,7 +4,8 @@
 Each row has a JVM of its own, which measures its first second and warms up. The rows then take turns. Prints a
 Markdown table of medians; a ratio is the median of the rounds' ratios. Fails unless every message arrives.
 
-Requires a built checkout, JDK 25 in JAVA_HOME, Maven and nats-server. JAVA_OPTS adds options to the measured JVM.
+Requires a built checkout, JDK 25 in JAVA_HOME, Maven and nats-server. JAVA_OPTS adds options to the measured JVM;
+-Dbytes=N sets the size of a payload, and -DnameBytes=N about that of a topic's name.
 """
 
 from __future__ import annotations
@@ -38,13 +39,16 @@ COMPARISONS = {
     "bus-group": ["guava", "vertx"],
     "bus-listen": ["guava"],
     "bus-topics": ["bus"],
+    "bus-new": ["bus"],
     "journal-group": [],
     "bus-request": ["vertx-request"],
     "bus-request-idle": ["bus-request"],
     "remote-group": ["jetstream"],
     "remote-group-async": ["jetstream-async"],
     "remote-async-qos0": ["nats"],
-    "remote-group-async-topics": ["remote-group-async"],
+    "remote-group-async-topics": ["remote-group-async", "jetstream-async-topics"],
+    "remote-group-async-new": ["jetstream-async-new"],
+    "remote-async-qos0-new": ["nats-new"],
     "remote-async-qos0-topics": ["nats-topics"],
     "remote-request": ["nats-request"],
     "remote-request-qos0": ["nats-request"],

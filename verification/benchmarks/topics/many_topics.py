@@ -4,9 +4,9 @@
 A row that is a number has that many topics, and one subscriber with a pattern, at QoS 0. The other rows have 1,000
 topics, except "new", which has one for each message. In "connections", each topic has a publisher of its own. In
 "steady", each device sends ten readings a second to its own subscriber, and the figure is the 99th percentile of the
-delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in "redis". The "session" rows have QoS 1
-and a persistent subscriber, and "session-new" has new topics. At QoS 1, BlipMQ confirms before it syncs, except in
-"qos1-synced".
+delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in the "redis" rows, and in the "events" rows,
+whose subscriber reads an event stream. The "session" rows have QoS 1 and a persistent subscriber. A row that ends in
+"-new" has new topics. At QoS 1, BlipMQ confirms before it syncs, except in "qos1-synced".
 
 Each row gets fresh brokers, which warm up and then take turns. Prints a Markdown table of medians; a ratio is the
 median of the rounds' ratios. Exits with 1 unless every message arrives. Requires a built checkout and a C compiler.
@@ -44,6 +44,9 @@ ROWS = {
     "connections": ("-c", ANY),
     "no-history": ("", ANY),
     "redis": ("", ["redis"]),
+    "redis-new": ("-t 0", ["redis"]),
+    "events": ("", ["events"]),
+    "events-new": ("-t 0", ["events"]),
     "qos1": ("-q", ["mqtt"]),
     "qos1-synced": ("-q", ["mqtt"]),
     "session": ("-q -k", ["mqtt"]),
@@ -73,11 +76,11 @@ class Result:
 class Load:
     """A broker, and the spread.c that is connected to it. Both run until the stack closes."""
 
-    def __init__(self, stack: ExitStack, title: str, source: Peer | Path, row: str) -> None:
+    def __init__(self, stack: ExitStack, title: str, source: Peer | Path, row: str, sizes: str = "") -> None:
         self.server, self.result = Server(stack, source, **SETTINGS.get(row, {})), Result(title)
         arguments, protocols = ROWS[row]
         protocol = source.protocol if isinstance(source, Peer) else protocols[0]
-        command = [str(SPREAD), "-p", str(self.server.port), "-x", protocol, *arguments.split()]
+        command = [str(SPREAD), "-p", str(self.server.port), "-x", protocol, *arguments.split(), *sizes.split()]
         pipe = subprocess.PIPE
         self.process = stack.enter_context(subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True))
         stack.callback(self.process.kill)
@@ -121,7 +124,7 @@ def measure(row: str, options: argparse.Namespace) -> list[Result]:
     with ExitStack() as stack:
         loads = []
         for title, source in sources.items():
-            loads.append(Load(stack, title, source, row))
+            loads.append(Load(stack, title, source, row, f"-b {options.bytes} -l {options.name_bytes}"))
             loads[-1].take_turn(PEER_WARM_UP_SECONDS if isinstance(source, Peer) else options.warm_up, measured=False)
         for load in loads * options.rounds:
             load.take_turn(options.seconds, measured=True)
@@ -158,6 +161,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("rows", nargs="*", default=list(ROWS), help="by default all: " + " ".join(ROWS))
     parser.add_argument("--peers", type=installed_peers, default=",".join(PEERS), help="by default %(default)s")
     parser.add_argument("--other", type=Path, help="another built checkout, as a further peer")
+    parser.add_argument("--bytes", type=int, default=256, help="the size of a payload, from 32 to 65,536")
+    parser.add_argument("--name-bytes", type=int, default=20, help="the size of a topic's name, from 20 to 200")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=1, help="the length of each turn")
     parser.add_argument("--warm-up", type=float, default=15, help="seconds for BlipMQ in each row")

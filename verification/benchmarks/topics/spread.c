@@ -1,12 +1,14 @@
 // The load of many_topics.py: one publisher goes round many topics, and each subscriber reads them all.
 // It is written in C because it shares the processors with the broker, and needs no warm-up.
 //
-//   spread -p PORT [-x mqtt|nats|redis] [-t TOPICS] [-s SUBSCRIBERS] [-q] [-k] [-r] [-n] [-z] [-c]
+//   spread -p PORT [-x mqtt|nats|redis|events] [-t TOPICS] [-s SUBSCRIBERS] [-b PAYLOAD_BYTES]
+//          [-l NAME_BYTES] [-q] [-k] [-r] [-n] [-z] [-c]
 //
 // -t 0 takes a new topic for each message, -q selects QoS 1, -r retains, and -n subscribes to each
 // name instead of one pattern. -z sends random bytes instead of JSON, and -c gives each topic a
 // connection of its own, at QoS 0. With -k, MQTT sessions are persistent. The broker listens on
-// 127.0.0.1, and has no retained messages or sessions.
+// 127.0.0.1, and has no retained messages or sessions. With -x events, the publisher speaks MQTT,
+// and the subscribers read event streams.
 //
 // Each line of input starts a turn of that many seconds; the first turn also reaches every topic.
 // After a turn, the program prints its deliveries and seconds. It exits with 1 unless the count and
@@ -25,11 +27,12 @@
 
 #define PREFIX "fleet-west"
 
-enum { MQTT = 'm', NATS = 'n', REDIS = 'r' };
-enum { WINDOW = 500, BUFFER_BYTES = 1 << 18, NAME_BYTES = 20, PAYLOAD_BYTES = 256, TIMEOUT_SECONDS = 20 };
+enum { MQTT = 'm', NATS = 'n', REDIS = 'r', EVENTS = 'e' };
+enum { WINDOW = 500, BUFFER_BYTES = 1 << 20, TIMEOUT_SECONDS = 20 };
+enum { MIN_NAME = 20, MAX_NAME = 200, MIN_PAYLOAD = 32, MAX_PAYLOAD = 1 << 16 };
 
-// A payload ends with its number in this many digits and a brace.
-enum { DIGITS = 8 };
+// A payload ends with its number in this many digits, a mark that occurs nowhere else, and `"}`.
+enum { DIGITS = 8, MARK = '|', FROM_MARK = 3 };
 
 typedef struct {
   long messages;
@@ -43,7 +46,8 @@ typedef struct {
 } Input;
 
 static int port, protocol = MQTT, topics = 1000, subscribers = 1, qos, keep, retain, by_name, random_bytes, apart;
-static char prefix[] = PREFIX "/", payload[PAYLOAD_BYTES + 1];
+static int name_bytes = MIN_NAME, payload_bytes = 256, window;
+static char prefix[] = PREFIX "/", payload[MAX_PAYLOAD + 1];
 static uint8_t output[BUFFER_BYTES];
 static uint8_t noise[1 << 20];
 static int *publishers;
@@ -91,9 +95,9 @@ static void digits_before(uint8_t *end, int count, unsigned long value) {
 
 static uint8_t *append(uint8_t *to, const char *text) { return (uint8_t *)stpcpy((char *)to, text); }
 
-static void count_message(Tally *tally, const uint8_t *brace) {
+static void count_message(Tally *tally, const uint8_t *mark) {
   uint64_t number;
-  memcpy(&number, brace - DIGITS, DIGITS);
+  memcpy(&number, mark - DIGITS, DIGITS);
   tally->checksum += number;
   tally->messages++;
 }
@@ -106,7 +110,7 @@ static int open_connection(int number) {
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-  if (protocol == MQTT) {
+  if (protocol == MQTT || (protocol == EVENTS && (number == 0 || number > subscribers))) {
     // CONNECT of MQTT 3.1.1, without a keep-alive
     dprintf(fd, "\x10\x13%c\4MQTT\4%c%c%c%c\7c%06d", 0, keep ? 0 : 2, 0, 0, 0, number);
     expect_mqtt(fd, 4, 0);
@@ -117,13 +121,25 @@ static int open_connection(int number) {
   return fd;
 }
 
+static uint8_t *append_length(uint8_t *to, int length) {
+  for (; length > 127; length >>= 7) *to++ = length | 128;
+  *to++ = length;
+  return to;
+}
+
 static void subscribe(int fd, int topic) {
-  char name[64];
-  int length = by_name ? sprintf(name, "%s%09d", prefix, topic)
+  char name[MAX_NAME + 1];
+  int length = by_name ? sprintf(name, "%s%0*d", prefix, name_bytes - (int)sizeof PREFIX, topic)
                        : sprintf(name, "%s%c", prefix, protocol == MQTT ? '#' : '*');
   if (protocol == MQTT) {
-    dprintf(fd, "\x82%c%c\1%c%c%s%c", length + 5, 0, 0, length, name, qos);
+    output[0] = 0x82;
+    uint8_t *to = append_length(output + 1, length + 5);
+    send_output(fd, to + sprintf((char *)to, "%c\1%c%c%s%c", 0, 0, length, name, qos));
     expect_mqtt(fd, 5, qos);
+  } else if (protocol == EVENTS) {
+    dprintf(fd, "GET /api/v1/events?topics=%s%%23 HTTP/1.1\r\nHost: localhost\r\n"
+                "Accept: text/event-stream\r\n\r\n", prefix);
+    skip_lines(fd, 1);
   } else if (protocol == NATS) {
     dprintf(fd, "SUB %s %d\r\nPING\r\n", name, topic + 1);
     skip_lines(fd, 1);
@@ -133,46 +149,67 @@ static void subscribe(int fd, int topic) {
   }
 }
 
+// What precedes and what follows the name in every publish.
+static uint8_t before_name[64], after_name[32];
+static size_t before_bytes;
+
+static void prepare_publish(void) {
+  uint8_t *to = before_name;
+  if (protocol == NATS) {
+    to = append(to, "PUB ");
+    sprintf((char *)after_name, " %d\r\n", payload_bytes);
+  } else if (protocol == REDIS) {
+    to += sprintf((char *)to, "*3\r\n$7\r\nPUBLISH\r\n$%d\r\n", name_bytes);
+    sprintf((char *)after_name, "\r\n$%d\r\n", payload_bytes);
+  } else {
+    *to++ = 0x30 | qos << 1 | retain;
+    to = append_length(to, 2 + name_bytes + 2 * qos + payload_bytes);
+    *to++ = 0;
+    *to++ = name_bytes;
+  }
+  before_bytes = append(to, prefix) - before_name;
+  const char *fields = "\"site\":\"plant-7/hall-b\",\"status\":\"ok\",\"firmware\":\"2.4.1\",";
+  int padded = payload_bytes - MIN_PAYLOAD;
+  sprintf(payload, "{\"lvl\":100000000,%-*s\"\":\"00000000%c\"}", padded,
+          padded >= (int)strlen(fields) ? fields : "", MARK);
+}
+
 static uint8_t *append_publish(uint8_t *to) {
   long number = sent.messages;
-  if (protocol == MQTT) {
-    int rest = 2 + NAME_BYTES + 2 * qos + PAYLOAD_BYTES;
-    uint8_t header[] = {0x30 | qos << 1 | retain, (rest & 127) | 128, rest >> 7, 0, NAME_BYTES};
-    to = (uint8_t *)memcpy(to, header, sizeof header) + sizeof header;
-  } else {
-    to = append(to, protocol == NATS ? "PUB " : "*3\r\n$7\r\nPUBLISH\r\n$20\r\n");
-  }
-  to = (uint8_t *)memcpy(to, prefix, sizeof PREFIX) + NAME_BYTES;
-  digits_before(to, NAME_BYTES - sizeof PREFIX, topics ? number % topics : number);
-  if (protocol != MQTT) {
-    to = append(to, protocol == NATS ? " 256\r\n" : "\r\n$256\r\n");
-  } else if (qos) {
+  int digits = name_bytes - sizeof PREFIX;
+  to = (uint8_t *)memcpy(to, before_name, before_bytes) + before_bytes;
+  to = (uint8_t *)memset(to, '0', digits) + digits;
+  digits_before(to, MIN_NAME - sizeof PREFIX, topics ? number % topics : number);
+  to = append(to, (char *)after_name);
+  if (qos) {
     int id = number % 65535 + 1;
     *to++ = id >> 8;
     *to++ = id;
   }
-  memcpy(to, payload, PAYLOAD_BYTES);
-  digits_before(to + strlen("{\"level\":1") + DIGITS, DIGITS, number * 2654435761u);
-  if (random_bytes) memcpy(to, noise + number * 257 % (sizeof noise - PAYLOAD_BYTES), PAYLOAD_BYTES - 1);
-  to += PAYLOAD_BYTES;
-  digits_before(to - 1, DIGITS, number);
-  count_message(&sent, to - 1);
-  return protocol == MQTT ? to : append(to, "\r\n");
+  memcpy(to, payload, payload_bytes);
+  digits_before(to + strlen("{\"lvl\":1") + DIGITS, DIGITS, number * 2654435761u);
+  if (random_bytes) memcpy(to, noise + number * 257 % (sizeof noise - payload_bytes), payload_bytes - FROM_MARK);
+  to += payload_bytes;
+  digits_before(to - FROM_MARK, DIGITS, number);
+  count_message(&sent, to - FROM_MARK);
+  return *after_name ? append(to, "\r\n") : to;
 }
 
 // Counts PUBLISH and PUBACK packets, acknowledges deliveries, and returns the start of the rest.
 static uint8_t *parse_mqtt(int fd, Tally *tally, uint8_t *at, uint8_t *end) {
   uint8_t *to = output;
   while (end - at >= 4) {
-    int length = at[1] > 127 ? 3 + ((at[1] & 127) | at[2] << 7) : 2 + at[1];
+    int header = 1, length = 0;
+    do length |= (at[header] & 127) << 7 * (header - 1); while (at[header++] > 127);
+    length += header;
     if (end - at < length) break;
     if (at[0] >> 4 == 3) {
-      count_message(tally, at + length - 1);
+      count_message(tally, at + length - FROM_MARK);
     } else {
       tally->messages++;
     }
     if (at[0] & 2) {
-      uint8_t ack[] = {0x40, 2, at[5 + NAME_BYTES], at[6 + NAME_BYTES]};
+      uint8_t ack[] = {0x40, 2, at[header + 2 + name_bytes], at[header + 3 + name_bytes]};
       to = (uint8_t *)memcpy(to, ack, sizeof ack) + sizeof ack;
     }
     at += length;
@@ -181,9 +218,9 @@ static uint8_t *parse_mqtt(int fd, Tally *tally, uint8_t *at, uint8_t *end) {
   return at;
 }
 
-// Only a payload has a brace. The rest includes the digits that may precede the next brace.
+// The rest includes the digits that may precede the next mark.
 static uint8_t *parse_text(Tally *tally, uint8_t *at, uint8_t *end) {
-  for (uint8_t *brace; (brace = memchr(at, '}', end - at)); at = brace + 1) count_message(tally, brace);
+  for (uint8_t *mark; (mark = memchr(at, MARK, end - at)); at = mark + 1) count_message(tally, mark);
   return end - at > DIGITS ? end - DIGITS : at;
 }
 
@@ -202,7 +239,7 @@ static void take_turn(double seconds) {
   double began = now();
   for (int sending; (sending = now() < began + seconds || sent.messages < topics) || slowest < sent.messages;) {
     uint8_t *to = output;
-    while (sending && sent.messages - slowest < WINDOW) {
+    while (sending && sent.messages - slowest < window) {
       if (apart) {
         int fd = publishers[sent.messages % topics];
         send_output(fd, append_publish(output));
@@ -228,7 +265,7 @@ static void take_turn(double seconds) {
 
 static void fill_noise(void) {
   for (size_t i = 0; i < sizeof noise; i++) {
-    do noise[i] = rand(); while (noise[i] == '}');
+    do noise[i] = rand(); while (noise[i] == MARK);
   }
 }
 
@@ -242,12 +279,14 @@ static void open_publishers(void) {
 }
 
 int main(int count, char **arguments) {
-  for (int option; (option = getopt(count, arguments, "p:x:t:s:qkrnzc")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "p:x:t:s:b:l:qkrnzc")) > 0;) {
     switch (option) {
       case 'p': port = atoi(optarg); break;
       case 'x': protocol = optarg[0]; break;
       case 't': topics = atoi(optarg); break;
       case 's': subscribers = atoi(optarg); break;
+      case 'b': payload_bytes = atoi(optarg); break;
+      case 'l': name_bytes = atoi(optarg); break;
       case 'q': qos = 1; break;
       case 'k': keep = 1; break;
       case 'r': retain = 1; break;
@@ -258,14 +297,16 @@ int main(int count, char **arguments) {
     }
   }
   if (!port || subscribers < 1 || topics < (by_name || apart) || (apart && qos) ||
-      (protocol != MQTT && (qos || retain))) {
+      (protocol != MQTT && (qos || retain)) || (protocol == EVENTS && (by_name || random_bytes)) ||
+      name_bytes < MIN_NAME || name_bytes > MAX_NAME || payload_bytes < MIN_PAYLOAD || payload_bytes > MAX_PAYLOAD) {
     fprintf(stderr, "invalid options; see the top of spread.c\n");
     return 2;
   }
   signal(SIGPIPE, SIG_IGN);
   if (protocol == NATS) prefix[strlen(PREFIX)] = '.';
-  sprintf(payload, "%-239s\"time\":100000000}",
-          "{\"level\":100000000,\"site\":\"plant-7/hall-b\",\"status\":\"ok\",\"firmware\":\"2.4.1\",");
+  prepare_publish();
+  window = BUFFER_BYTES / (sizeof before_name + name_bytes + payload_bytes);
+  if (window > WINDOW) window = WINDOW;
   sockets = calloc(subscribers + 1, sizeof *sockets);
   inputs = calloc(subscribers + 1, sizeof *inputs);
   for (int i = 0; i <= subscribers; i++) {
