@@ -16,6 +16,9 @@ module io.blipmq.core {
   exports io.blipmq.core.delivery to
       io.blipmq.gateway,
       io.blipmq.server;
+  exports io.blipmq.core.delivery.status to
+      io.blipmq.gateway,
+      io.blipmq.server;
   exports io.blipmq.core.embedded to
       io.blipmq.junit,
       io.blipmq.server;
@@ -38,6 +41,9 @@ module io.blipmq.core {
   exports io.blipmq.core.search to
       io.blipmq.gateway;
   exports io.blipmq.core.topic to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.topic.memory to
       io.blipmq.gateway,
       io.blipmq.server;
   exports io.blipmq.core.topic.table to

@@ -1,7 +1,5 @@
 package io.blipmq.client;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
@@ -13,8 +11,10 @@ import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -276,8 +276,8 @@ final class Attachment {
       return false;
     }
     if (!holesInInbox.isEmpty()) {
- holesInInbox.clear();
-}
+      holesInInbox.clear();
+    }
     unacked.delivered(cursorState, deliveries);
     for (Delivery one : deliveries) {
       bytes.arrived(one.size());
@@ -471,8 +471,8 @@ final class Attachment {
       holdForRead();
     }
     if (inbox.revoked(ranges) && resumption != null) {
- ranges.forEach(range -> holesInInbox.add(range.cursor().cursor()));
-}
+      ranges.forEach(range -> holesInInbox.add(range.cursor().cursor()));
+    }
     ranges.forEach(range -> unacked.revoked(range.cursor(), range.from(), range.to()));
     flush();
     return true;

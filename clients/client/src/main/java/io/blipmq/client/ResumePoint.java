@@ -284,7 +284,9 @@ final class ResumePoint {
   }
 
   /**
-   * Notes that a cursor has ended, because its topic rests, is light or has been deleted. The broker does not say which, and a remaining topic's messages can come again until the safe bookmark passes them.
+   * Notes that a cursor has ended, because its topic rests, is light or has been deleted. The
+   * broker does not say which, and a remaining topic's messages can come again until the safe
+   * bookmark passes them.
    */
   void gone(String topic, int number) {
     Partition partition = partitions.get(new Name(topic, number));

@@ -124,7 +124,8 @@ final class ResumeIT {
 
   @Test
   void getsTheMessagesOfLightTopicsOnceAlthoughAnEarlierOneIsUnsettled() throws Exception {
-    IntStream.range(0, 2_100).forEach(i -> direct.admin().create("t/" + i, TopicOptions.defaults()));
+    IntStream.range(0, 2_100)
+        .forEach(i -> direct.admin().create("t/" + i, TopicOptions.defaults()));
     Consumer consumer = client.subscribe("t/#", told);
     publish("t/0", "slow");
     Delivery slow = take(consumer);

@@ -3,7 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import java.time.Duration;

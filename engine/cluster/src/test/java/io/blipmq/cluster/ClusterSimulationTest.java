@@ -2,7 +2,7 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.core.delivery.TailPath;
+import io.blipmq.core.delivery.tail.TailPath;
 import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.RestingTopics;
 import io.blipmq.core.topic.HistoryRing;

@@ -46,21 +46,22 @@ import io.blipmq.core.registry.recovery.Recovery;
 import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerThread;
-import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.HistoryBudget;
 import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.LogRoom;
-import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.PageBudget;
-import io.blipmq.core.topic.Reclaimer;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicObservers;
 import io.blipmq.core.topic.TrafficCounters;
 import io.blipmq.core.topic.UnwrittenResults;
+import io.blipmq.core.topic.arrival.ArrivalClock;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.PageBudget;
+import io.blipmq.core.topic.memory.Reclaimer;
+import io.blipmq.core.topic.memory.Share;
 import io.blipmq.core.topic.schedule.Scheduler;
 import io.blipmq.core.topic.table.ExpiryRow;
 import io.blipmq.core.topic.table.RetainedStore;
@@ -176,7 +177,7 @@ public final class Broker implements AutoCloseable {
   }
 
   private static RegistryConfig registryConfig(BrokerConfig config, boolean journaled) {
-    long share = Math.max(1, config.memoryLimitBytes() / 32);
+    long share = Math.max(1, Share.TOPIC_HISTORY.of(config.memoryLimitBytes()));
     return new RegistryConfig(
         config.subscriptions(),
         config.history(Math.min(share, MAX_HISTORY_BYTES)),

@@ -6,6 +6,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.topic.TopicRules;
+import io.blipmq.core.topic.memory.Share;
 import java.time.Duration;
 
 /**
@@ -98,7 +99,7 @@ public record BrokerConfig(
    * machine's memory.
    */
   public BrokerConfig withRoomForRetained() {
-    long most = Math.min(USUAL_STATE_BYTES, memoryLimitBytes / 8 * 7);
+    long most = Math.min(USUAL_STATE_BYTES, Share.STATE_WITH_RETAINED.of(memoryLimitBytes));
     return new BrokerConfig(
         subscriptions,
         historyMessages,
@@ -109,7 +110,7 @@ public record BrokerConfig(
         maxMessageBytes,
         memoryLimitBytes,
         createTopics,
-        Math.max(0, most - memoryLimitBytes / 2),
+        Math.max(0, most - Share.STATE.of(memoryLimitBytes)),
         evictUnreadTopics,
         historyBytes);
   }
@@ -122,7 +123,9 @@ public record BrokerConfig(
   }
 
   long historyLimitBytes() {
-    return historyBytes == 0 ? memoryLimitBytes / 8 : Math.min(historyBytes, memoryLimitBytes);
+    return historyBytes == 0
+        ? Share.HISTORY.of(memoryLimitBytes)
+        : Math.min(historyBytes, memoryLimitBytes);
   }
 
   /** Returns the documented defaults with this memory limit. */

@@ -12,7 +12,7 @@ import io.blipmq.core.registry.recovery.EngineNeeds;
 import io.blipmq.core.registry.recovery.LeaderNeeds;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 

@@ -8,7 +8,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.delivery.Disposition;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.core.delivery.TailPath;
+import io.blipmq.core.delivery.tail.TailPath;
 import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.MemoryReclaimer.Stage;
 import io.blipmq.core.registry.RestingTopics;

@@ -7,7 +7,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.ConsumerState;
-import io.blipmq.core.delivery.TailPath;
+import io.blipmq.core.delivery.tail.TailPath;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Environment;

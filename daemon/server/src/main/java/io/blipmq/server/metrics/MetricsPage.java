@@ -5,7 +5,7 @@ import io.blipmq.api.DedupStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.admin.TopicSummary;
-import io.blipmq.core.delivery.TimeHistogram;
+import io.blipmq.core.delivery.status.TimeHistogram;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;

@@ -13,7 +13,7 @@ import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
 import io.blipmq.core.admin.TopicSummary;
-import io.blipmq.core.delivery.TimeHistogram;
+import io.blipmq.core.delivery.status.TimeHistogram;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;

@@ -6,7 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.Serials;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.table.Table;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,9 +2,9 @@ package io.blipmq.core.admin;
 
 import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
-import io.blipmq.core.delivery.MessageStatus;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
+import io.blipmq.core.delivery.status.MessageStatus;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.search.MessageFinder.Found;

@@ -8,7 +8,7 @@ import io.blipmq.core.port.LogThread;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.schedule.Scheduler;
 import java.util.ArrayList;
 import java.util.Iterator;

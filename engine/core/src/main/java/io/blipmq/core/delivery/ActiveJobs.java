@@ -5,6 +5,7 @@ import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.attempt.AttemptTable;
 import io.blipmq.core.delivery.attempt.Attempts;
+import io.blipmq.core.delivery.status.MessageStatus;
 import io.blipmq.core.topic.Partition;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.tail.TailEntry;
 import io.blipmq.core.delivery.tail.TailLink;
-import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

@@ -1,7 +1,8 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -83,7 +84,7 @@ final class AwakeCursors {
       return 0;
     }
     MemoryBudget budget = services.budget();
-    long free = budget.limitBytes() - budget.limitBytes() / 8 - budget.usedBytes();
+    long free = budget.bytes(Share.NEARLY_FULL) - budget.usedBytes();
     return Math.max(MIN_ALLOWED, free / FREE_DIVISOR / CursorParts.BYTES);
   }
 

@@ -6,7 +6,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

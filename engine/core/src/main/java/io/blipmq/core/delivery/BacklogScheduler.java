@@ -3,7 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.PageBudget;
+import io.blipmq.core.topic.memory.PageBudget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;

@@ -5,10 +5,10 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.delivery.Bookmark.Replay;
 import io.blipmq.core.delivery.tail.TailPartition;
-import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionArrivals.Seek;
 import io.blipmq.core.topic.ReadPosition;
+import io.blipmq.core.topic.arrival.Missed;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

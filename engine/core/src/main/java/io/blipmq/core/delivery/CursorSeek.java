@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.delivery.outcome.SettledOffsets;
+import io.blipmq.core.delivery.status.SeekPreview;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;

@@ -3,8 +3,8 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.outcome.Outcomes;
 import io.blipmq.core.topic.Chunk;
-import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.function.Predicate;
 
 /**

@@ -25,6 +25,8 @@ public interface DeliverySink {
    */
   default void revoked(Cursor cursor, long offset) {}
 
-  /** Reports that a cursor's topic is gone or rests. Only for consumers that report their progress. */
+  /**
+   * Reports that a cursor's topic is gone or rests. Only for consumers that report their progress.
+   */
   default void gone(Cursor cursor) {}
 }

@@ -1,7 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.ArrivalMerge.Head;
-import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 import java.util.Arrays;
 import java.util.NavigableSet;
 import java.util.Objects;

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.delivery.status.AttemptTimes;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.QoS;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.DeliverySource;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.delivery.attempt.Holder;
 import io.blipmq.core.delivery.attempt.RetrySchedule;
+import io.blipmq.core.delivery.status.MessageStatus;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.Objects;

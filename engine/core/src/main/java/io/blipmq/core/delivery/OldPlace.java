@@ -1,9 +1,9 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.Bookmark.Mark;
-import io.blipmq.core.topic.ArrivalMark;
-import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.PartitionArrivals.Seek;
+import io.blipmq.core.topic.arrival.ArrivalMark;
+import io.blipmq.core.topic.arrival.Missed;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
+import io.blipmq.core.delivery.status.SeekPreview;
 import io.blipmq.core.delivery.tail.TailPosition;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.runtime.DeferringLock;

@@ -6,7 +6,7 @@ import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.DeliverySource;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.core.delivery.status.Progress;
 import java.time.Duration;
 import java.util.List;
 

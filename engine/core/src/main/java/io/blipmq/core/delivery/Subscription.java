@@ -6,6 +6,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.delivery.status.AttemptTimes;
+import io.blipmq.core.delivery.status.Progress;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.runtime.DeferringLock;

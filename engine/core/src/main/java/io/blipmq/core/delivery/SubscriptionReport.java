@@ -4,6 +4,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Position;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.delivery.attempt.Failure;
+import io.blipmq.core.delivery.status.MessageStatus;
+import io.blipmq.core.delivery.status.Progress;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.Outcome;

@@ -2,14 +2,15 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.tail.TailEntry;
 import io.blipmq.core.delivery.tail.TailPartition;
+import io.blipmq.core.delivery.tail.TailPath;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.DropReason;
-import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -7,12 +7,13 @@ import io.blipmq.core.delivery.tail.Tail;
 import io.blipmq.core.delivery.tail.TailEntry;
 import io.blipmq.core.delivery.tail.TailLink;
 import io.blipmq.core.delivery.tail.TailPartition;
+import io.blipmq.core.delivery.tail.TailPath;
 import io.blipmq.core.delivery.tail.TailPosition;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.DropReason;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 
 /**
  * Delivers a subscription's messages from a tail. Guarded by the subscription's lock, which the

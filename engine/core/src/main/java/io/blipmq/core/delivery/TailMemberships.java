@@ -5,8 +5,9 @@ import io.blipmq.core.delivery.tail.TailBudget;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.delivery.tail.TailPosition;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.memory.MemoryPressure;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -174,7 +175,7 @@ public final class TailMemberships {
   void expand() {
     List<Pair> pairs = subscription.hasEnded() ? List.of() : withoutCursors().toList();
     // The tail's own readers must not keep out a subscription that has room for its cursors.
-    long spare = subscription.services().budget().limitBytes() / 8;
+    long spare = subscription.services().budget().bytes(Share.STATE_LEFT_WHEN_AMPLE);
     long bytes = pairs.size() * Subscription.CURSOR_BYTES;
     subscription
         .services()

@@ -3,8 +3,9 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.delivery.attempt.Failure;
-import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryPressure;
+import io.blipmq.core.topic.memory.Share;
 
 /**
  * Charges the memory of one cursor's unsettled messages, which stay alive after their chunk is
@@ -21,9 +22,6 @@ final class UnackedMemory {
 
   /** The most that a poll may take before other threads see the charge. */
   private static final int MAX_UNCHARGED_BYTES = 256 << 10;
-
-  /** Entries keep payloads that they do not need yet up to this fraction of the memory limit. */
-  private static final int IDLE_DIVISOR = 32;
 
   /** Positions cannot shrink any further, so they may take this many times a cursor's share. */
   private static final int POSITION_SHARES = 4;
@@ -64,8 +62,9 @@ final class UnackedMemory {
 
   /** Returns whether messages that wait should leave their payloads in the journal. */
   boolean isCrowded() {
-    long most = budget().limitBytes() / IDLE_DIVISOR;
-    return heldBytes > (budget().pressure() == MemoryPressure.NONE ? most : most / IDLE_DIVISOR);
+    long most = budget().bytes(Share.WAITING_PAYLOADS);
+    return heldBytes
+        > (budget().pressure() == MemoryPressure.NONE ? most : Share.WAITING_PAYLOADS.of(most));
   }
 
   /** Returns whether a position may become an entry. Positions must not keep each other waiting. */
@@ -75,7 +74,7 @@ final class UnackedMemory {
 
   /** Like {@link #mayReadBack}, for a position that no consumer needs yet. */
   boolean mayReadAhead() {
-    return heldBytes < 2 * budget().limitBytes() / IDLE_DIVISOR && mayReadBack();
+    return heldBytes < 2 * budget().bytes(Share.WAITING_PAYLOADS) && mayReadBack();
   }
 
   /** Keeps the last error of an entry in memory. */

@@ -5,6 +5,7 @@ import io.blipmq.core.delivery.attempt.AttemptTable;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.delivery.attempt.Failure;
 import io.blipmq.core.delivery.attempt.Holder;
+import io.blipmq.core.delivery.status.AttemptTimes;
 import io.blipmq.core.runtime.Timeout;
 import java.util.Comparator;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.core.runtime.Timeout;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 
 /**
  * Limits the unsettled messages of a whole subscription while memory is short. Guarded by the

@@ -2,7 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.runtime.Timeout;
-import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 
 /**
  * The deliveries that no mark covers yet, because they overtook a memory-only message. Guarded by

@@ -2,8 +2,8 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.topic.Chunk;
-import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.Collection;
 
 /**

@@ -1,6 +1,6 @@
 package io.blipmq.core.delivery;
 
-import io.blipmq.core.topic.Missed;
+import io.blipmq.core.topic.arrival.Missed;
 
 /** Tells subscribers of messages that never reached this broker. Stateless. */
 public final class UpstreamLoss {

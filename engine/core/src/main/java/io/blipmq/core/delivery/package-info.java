@@ -41,7 +41,7 @@
  *
  * <p>The subpackages hide what is stored: {@code attempt} for messages that have come back, and
  * {@code outcome} for those that have ended. {@code tail} has the index that the subscribers of a
- * wide pattern share.
+ * wide pattern share, and {@code status} the values of the reports.
  *
  * <p>One lock for each subscription; consumers poll on their own threads. A subscription may call a
  * partition while it holds its lock, never the other way round. Calls to other components (dead

@@ -8,6 +8,7 @@ import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.topic.memory.Share;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -34,9 +35,6 @@ final class SlowReaders {
   private static final int SAMPLE_BYTES = 16 << 10;
   private static final long POLL_NANOS = 1_000_000;
   private static final long STANDSTILL_NANOS = 1_000_000_000;
-
-  /** A backlog of large messages may take this fraction of the memory before publishers wait. */
-  private static final int MEMORY_DIVISOR = 4;
 
   /** A reader that makes room for fewer messages in one poll would cause long waits in bursts. */
   private static final int SLOW_MESSAGES = 64;
@@ -114,7 +112,7 @@ final class SlowReaders {
       return;
     }
     long beganNanos = nanos();
-    long fitting = Math.max(1, broker.budget().limitBytes() / MEMORY_DIVISOR / bytes);
+    long fitting = Math.max(1, broker.budget().bytes(Share.BUS_BACKLOG) / bytes);
     for (Subscription subscription : broker.readers(topic)) {
       Reader reader = subscription.keepsQos1() ? readers.get(subscription) : null;
       if (reader != null) {

@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.delivery.Progress;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
+import io.blipmq.core.delivery.status.Progress;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.delivery.AttemptTimes;
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.delivery.TimeHistogram;
+import io.blipmq.core.delivery.status.AttemptTimes;
+import io.blipmq.core.delivery.status.TimeHistogram;
 import java.util.Objects;
 
 /**

@@ -2,10 +2,10 @@ package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.delivery.DeadLetters;
-import io.blipmq.core.delivery.Progress;
 import io.blipmq.core.delivery.Retries;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
+import io.blipmq.core.delivery.status.Progress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,10 +1,10 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.Units;
-import io.blipmq.core.delivery.Progress;
 import io.blipmq.core.delivery.Refusal;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
+import io.blipmq.core.delivery.status.Progress;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.function.Consumer;
 
 /** Checks whether there is memory for more messages and more state. */

@@ -1,7 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.topic.StateBudget;
+import io.blipmq.core.topic.memory.StateBudget;
 import java.util.function.Consumer;
 
 /**

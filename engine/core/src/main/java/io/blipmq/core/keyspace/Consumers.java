@@ -1,6 +1,7 @@
 package io.blipmq.core.keyspace;
 
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.Share;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Consumers {
   private static final int CONSUMER_BYTES = 160;
-
-  /** The names of all groups may take 1/{@value} of the memory limit. */
-  private static final int SHARE = 64;
 
   /** A group may always keep this many bytes of names. */
   private static final int MIN_GROUP_BYTES = 16 << 10;
@@ -85,7 +83,7 @@ final class Consumers {
   }
 
   private void evict() {
-    long share = budget.limitBytes() / SHARE;
+    long share = budget.bytes(Share.STREAM_CONSUMERS);
     for (int looks = 0;
         looks < MAX_EVICTION_CANDIDATES && bytes > MIN_GROUP_BYTES && allBytes.get() > share;
         looks++) {

@@ -4,7 +4,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.delivery.Leases;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.core.delivery.Lease;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

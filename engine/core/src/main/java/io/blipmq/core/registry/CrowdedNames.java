@@ -1,8 +1,8 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.core.registry.MemoryStats.Crowd;
-import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -8,11 +8,12 @@ import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.MemorySurvey.Backlog;
 import io.blipmq.core.registry.MemorySurvey.IdleMessages;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.MemoryEviction.Idle;
-import io.blipmq.core.topic.MemoryPressure;
-import io.blipmq.core.topic.Reclaimer;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryPressure;
+import io.blipmq.core.topic.memory.Reclaimer;
+import io.blipmq.core.topic.memory.Share;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
@@ -58,12 +59,6 @@ public final class MemoryReclaimer implements Reclaimer {
    * three times what the surveys need to cover as many cursors as the memory can hold.
    */
   private static final int MAX_PASSES = 128;
-
-  /** The bytes that a pass frees, as a fraction of the limit. */
-  private static final int PASS_DIVISOR = 32;
-
-  /** Without a journal, fresh results are spared up to this fraction of the limit. */
-  private static final int RESULT_DIVISOR = 16;
 
   /** What gives way, in order. When nothing can, {@link MemoryBudget} refuses. */
   public enum Step {
@@ -246,7 +241,7 @@ public final class MemoryReclaimer implements Reclaimer {
   }
 
   private long passBytes() {
-    return budget.limitBytes() / PASS_DIVISOR;
+    return budget.bytes(Share.RECLAIMED_AT_ONCE);
   }
 
   private void finish(Pass pass) {
@@ -326,9 +321,7 @@ public final class MemoryReclaimer implements Reclaimer {
           Stage.LATE_QOS0_BACKLOGS,
           () -> backlogs(one -> one.isLate() && !one.unread().journaled()));
       add(Stage.OFFLINE_SESSIONS_WITH_QOS0, () -> sessions(true));
-      add(
-          Stage.RESULTS,
-          () -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
+      add(Stage.RESULTS, () -> idle(Idle.RESULTS, Step.HISTORY, budget.bytes(Share.FRESH_RESULTS)));
       add(
           Stage.PASSIVE_READERS,
           () -> each(List.of(registry), Registry::reclaimFromPassiveReaders));

@@ -2,14 +2,14 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
-import io.blipmq.core.topic.ArrivalClock;
-import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.LightEntry;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.Removal;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.TopicRow;
+import io.blipmq.core.topic.arrival.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalMark;
+import io.blipmq.core.topic.arrival.Removal;
 import java.util.List;
 
 /**

@@ -2,7 +2,7 @@ package io.blipmq.core.registry;
 
 import io.blipmq.core.registry.MemorySurvey.Unconfirmed;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.List;
 
 /**

@@ -3,7 +3,8 @@ package io.blipmq.core.registry;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.RemovalQueue;
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.Share;
 import io.blipmq.core.topic.table.RetainedStore;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * lock.
  */
 public final class RemovalQueues implements RetainedStore.EndListener {
-  /** All queues together may take this fraction of the memory limit. */
-  private static final int SHARE_DIVISOR = 32;
 
   private final FilterIndex index;
   private final Map<Subscription, RemovalQueue> queues = new ConcurrentHashMap<>();
@@ -26,7 +25,7 @@ public final class RemovalQueues implements RetainedStore.EndListener {
 
   RemovalQueues(MemoryBudget budget) {
     this.index = new FilterIndex(budget);
-    this.freeBytes = new AtomicLong(budget.limitBytes() / SHARE_DIVISOR);
+    this.freeBytes = new AtomicLong(budget.bytes(Share.REMOVALS));
   }
 
   /** Opens a queue that ends with its subscription. {@code ready} runs on the timer thread. */

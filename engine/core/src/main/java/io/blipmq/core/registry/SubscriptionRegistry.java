@@ -14,7 +14,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.table.Table;
 import java.util.Collection;
 import java.util.List;

@@ -57,7 +57,6 @@ final class TailRegistry {
   private final Map<Subscription, List<Shared>> joined = new HashMap<>();
   private final FilterShapes shapes = new FilterShapes();
 
-  
   private int nextId = DeliverySource.FIRST_SHARED_ID;
 
   /** The cursor ids that were in use when the numbers last began again. */
@@ -68,8 +67,6 @@ final class TailRegistry {
     final Tail tail;
     final Set<Subscription> members = new LinkedHashSet<>(2);
     final Set<BrokerTopic> unindexed = new LinkedHashSet<>(0);
-
-    
 
     final List<Tail> alone;
 
@@ -153,7 +150,7 @@ final class TailRegistry {
     Tail.Key key = key(subscription, filter);
     Shared shared = find(key).orElseGet(() -> open(key));
     shared.members.add(subscription);
-    
+
     joined.computeIfAbsent(subscription, ignored -> new ArrayList<>(1)).add(shared);
     filters.share(subscription, filter);
     TailMemberships.join(
@@ -196,14 +193,14 @@ final class TailRegistry {
 
   /** Ends all memberships of a subscription, whose consumer must have been detached. */
   void forget(Subscription subscription) {
-    
+
     List.copyOf(of(subscription)).forEach(shared -> leave(subscription, shared));
   }
 
   private Set<BrokerTopic> leave(Subscription subscription, Shared shared) {
     remove(joined, subscription, shared);
     shared.members.remove(subscription);
-    
+
     Set<BrokerTopic> withCursors = TailMemberships.leave(subscription, shared.tail);
     if (shared.members.isEmpty()) {
       remove(byPattern, shared.pattern(), shared);
@@ -238,7 +235,7 @@ final class TailRegistry {
         return null;
       }
       for (Shared shared : byPattern.getOrDefault(filter, List.of())) {
-        
+
         found =
             found.isEmpty()
                 ? shared.alone

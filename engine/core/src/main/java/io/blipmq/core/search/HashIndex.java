@@ -4,10 +4,11 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.search.MessageFinder.Kind;
-import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryPressure;
+import io.blipmq.core.topic.memory.Share;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -34,7 +35,6 @@ import java.util.function.ToLongFunction;
  * neither between them.
  */
 final class HashIndex {
-  private static final int MEMORY_SHARE = 8;
   private static final int ENTRY_BYTES = 320;
   private static final int MIN_READ_OFFSETS = 256;
   private static final int MAX_STEP_OFFSETS = 4_096;
@@ -226,7 +226,7 @@ final class HashIndex {
     if (more == 0 || !entry.equals(entries.get(entry.key))) {
       return;
     }
-    while (bytes + more > budget.limitBytes() / MEMORY_SHARE || !budget.tryTake(more)) {
+    while (bytes + more > budget.bytes(Share.SEARCH_INDEX) || !budget.tryTake(more)) {
       Entry victim = victimFor(entry);
       entries.remove(victim.key);
       bytes -= victim.chargedBytes;

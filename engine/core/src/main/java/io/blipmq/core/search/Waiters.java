@@ -4,7 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.JobStatus;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.Share;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * enters the monitor. Inside, only the locks of a partition and of the timers are taken.
  */
 public final class Waiters {
-  private static final int MEMORY_SHARE = 4;
   private static final int MAX_OWNED_PER_FREE_BYTE = 7;
   private static final long MIN_RECHECK_MILLIS = 1_000;
 
@@ -78,7 +78,7 @@ public final class Waiters {
   /** Like consumers, waiters may use the margin above the limit. A negative number releases. */
   void charge(String owner, long more) {
     MemoryBudget budget = services.budget();
-    long share = budget.limitBytes() / MEMORY_SHARE;
+    long share = budget.bytes(Share.JOB_WAITERS);
     long owned = bytesByOwner.getOrDefault(owner, 0L);
     long free = share - bytes - more;
     if (more > 0 && (owned + more > MAX_OWNED_PER_FREE_BYTE * free || !budget.fitsMargin(more))) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.core.topic.memory.MemoryPressure;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.core.topic.arrival.ArrivalMark;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -2,6 +2,9 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Retention;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryPressure;
+import io.blipmq.core.topic.memory.Share;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -182,7 +185,7 @@ final class Backpressure {
    */
   boolean crowdsOutOthers(EngineServices services, long visible) {
     MemoryBudget budget = services.budget();
-    long mark = budget.limitBytes() / 8 * 7;
+    long mark = budget.bytes(Share.NEARLY_FULL);
     if (!topicHoldsBack()
         || budget.usedBytes() <= mark
         || budget.usedBytes() - services.reads().shared().usedBytes() <= mark) {

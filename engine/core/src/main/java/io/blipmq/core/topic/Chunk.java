@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;

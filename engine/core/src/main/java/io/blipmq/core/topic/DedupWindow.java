@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -38,7 +39,7 @@ final class DedupWindow {
   DedupWindow(EngineServices services, long windowMillis) {
     this.services = services;
     this.windowMillis = windowMillis;
-    this.maxIds = services.budget().limitBytes() / 8 / ID_BYTES;
+    this.maxIds = services.budget().bytes(Share.DEDUPLICATION_IDS) / ID_BYTES;
   }
 
   boolean contains(DedupId id, long nowMillis) {

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Environment;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.Objects;

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 
 /**
  * A reader that indexes each publication as it is stored, on behalf of many subscriptions. The

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.topic.arrival.Removal;
 import java.util.List;
 
 /**

@@ -3,6 +3,8 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.arrival.ArrivalClock;
+import io.blipmq.core.topic.arrival.Removal;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -8,6 +8,8 @@ import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.runtime.TimerWheel;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.PageBudget;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

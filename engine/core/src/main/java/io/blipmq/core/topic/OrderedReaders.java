@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.core.topic.arrival.ArrivalClock;
 import java.util.ArrayList;
 import java.util.List;
 

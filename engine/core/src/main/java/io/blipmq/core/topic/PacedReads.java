@@ -4,6 +4,7 @@ import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
+import io.blipmq.core.topic.memory.PageBudget;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Queue;

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.runtime.Handles;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.function.Predicate;

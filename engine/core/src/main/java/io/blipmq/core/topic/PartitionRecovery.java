@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.port.CreationTimes;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.arrival.Removal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

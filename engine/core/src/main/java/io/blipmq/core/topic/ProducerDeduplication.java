@@ -4,6 +4,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.SettledRanges;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -38,7 +39,7 @@ public final class ProducerDeduplication {
 
   public ProducerDeduplication(EngineServices services) {
     this.services = services;
-    this.maxBytes = services.budget().limitBytes() / 8;
+    this.maxBytes = services.budget().bytes(Share.PRODUCERS);
   }
 
   /**

@@ -6,6 +6,8 @@ import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * in the same order, so evicting the oldest page would evict the one that is needed next.
  */
 public final class SharedPages extends Timeout {
-  /** The pages may take this fraction of the memory limit. */
-  private static final int SHARE_DIVISOR = 16;
 
   /** Reading a larger page again costs little compared to delivering it. */
   private static final int MAX_PAGE_BYTES = 64 << 10;
@@ -175,11 +175,11 @@ public final class SharedPages extends Timeout {
 
   @GuardedBy("this")
   private boolean fits(Kept page) {
-    return usedBytes + page.bytes <= budget.limitBytes() / SHARE_DIVISOR;
+    return usedBytes + page.bytes <= budget.bytes(Share.SHARED_PAGES);
   }
 
   private boolean isMemoryNeeded() {
-    return budget.usedBytes() > budget.limitBytes() / 8 * 7;
+    return budget.usedBytes() > budget.bytes(Share.NEARLY_FULL);
   }
 
   @GuardedBy("this")

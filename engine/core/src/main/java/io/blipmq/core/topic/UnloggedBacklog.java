@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.ReadRequest;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

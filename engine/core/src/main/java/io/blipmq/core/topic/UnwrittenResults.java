@@ -5,6 +5,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.MessageLog.Margin;
+import io.blipmq.core.topic.memory.Share;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,8 +28,6 @@ public final class UnwrittenResults {
 
   /** For this long after a refusal, a topic's results at QoS 0 count as sent again. */
   private static final long RESEND_NANOS = 60_000_000_000L;
-
-  private static final int MEMORY_FRACTION = 8;
 
   /** Half of what may wait for the disk, so that a stop can append all results at once. */
   private static final long MAX_BYTES = 64 << 20;
@@ -106,7 +105,7 @@ public final class UnwrittenResults {
         services.budget().take(message.memoryBytes());
       }
     }
-    long maxBytes = Math.min(MAX_BYTES, services.budget().limitBytes() / MEMORY_FRACTION);
+    long maxBytes = Math.min(MAX_BYTES, services.budget().bytes(Share.UNWRITTEN_RESULTS));
     while (results.size() > MAX_RESULTS || (bytes > maxBytes && results.size() > 1)) {
       remove(results.firstEntry().getValue());
       abandoned++;

@@ -11,7 +11,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine;
 import io.blipmq.core.delivery.Disposition;
-import io.blipmq.core.delivery.TimeHistogram;
+import io.blipmq.core.delivery.status.TimeHistogram;
 import io.blipmq.core.explain.GroupAttempts;
 import java.time.Duration;
 import java.util.ArrayList;

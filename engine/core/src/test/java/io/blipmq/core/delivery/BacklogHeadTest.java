@@ -16,7 +16,7 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.delivery.Bookmark.Replay;
-import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.arrival.ArrivalMark;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;

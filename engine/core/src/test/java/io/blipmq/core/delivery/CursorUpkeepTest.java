@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -3,7 +3,7 @@ package io.blipmq.core.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.ArrivalMerge.Head;
-import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

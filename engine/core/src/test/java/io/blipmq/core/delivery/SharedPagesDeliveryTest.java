@@ -13,7 +13,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryLog;
-import io.blipmq.core.topic.PageBudget;
+import io.blipmq.core.topic.memory.PageBudget;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -13,7 +13,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.blipmq.core.delivery;
 
 import static io.blipmq.api.SubscribeOptions.unnamed;
 import static io.blipmq.core.Engine.qos0;
-import static io.blipmq.core.topic.Missed.NONE;
+import static io.blipmq.core.topic.arrival.Missed.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
@@ -11,9 +11,9 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine;
-import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.DeliverySource;
-import io.blipmq.core.topic.Missed;
+import io.blipmq.core.topic.arrival.ArrivalClock;
+import io.blipmq.core.topic.arrival.Missed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,6 +12,7 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.attempt.Failure;
+import io.blipmq.core.delivery.status.MessageStatus;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.table.Table;
 import java.time.Duration;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.Engine;
 import io.blipmq.core.registry.LightTable.Row;
-import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.LightTopic;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

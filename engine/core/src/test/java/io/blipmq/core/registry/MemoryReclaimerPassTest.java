@@ -15,7 +15,7 @@ import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.MemoryReclaimer.Step;
-import io.blipmq.core.topic.StateBudget;
+import io.blipmq.core.topic.memory.StateBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;

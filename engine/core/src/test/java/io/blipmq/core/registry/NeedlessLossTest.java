@@ -11,7 +11,7 @@ import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.registry.MemoryReclaimer.Step;
-import io.blipmq.core.topic.Reclaimer;
+import io.blipmq.core.topic.memory.Reclaimer;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

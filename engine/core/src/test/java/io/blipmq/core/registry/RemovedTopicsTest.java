@@ -1,15 +1,15 @@
 package io.blipmq.core.registry;
 
-import static io.blipmq.core.topic.Missed.CERTAIN;
-import static io.blipmq.core.topic.Missed.NONE;
-import static io.blipmq.core.topic.Missed.POSSIBLE;
+import static io.blipmq.core.topic.arrival.Missed.CERTAIN;
+import static io.blipmq.core.topic.arrival.Missed.NONE;
+import static io.blipmq.core.topic.arrival.Missed.POSSIBLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.core.topic.ArrivalClock;
-import io.blipmq.core.topic.ArrivalMark;
-import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.Missed;
-import io.blipmq.core.topic.Removal;
+import io.blipmq.core.topic.arrival.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalMark;
+import io.blipmq.core.topic.arrival.Missed;
+import io.blipmq.core.topic.arrival.Removal;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -16,7 +16,7 @@ import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.delivery.tail.Tail;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.topic.DeliverySource;
-import io.blipmq.core.topic.StateBudget;
+import io.blipmq.core.topic.memory.StateBudget;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;

@@ -12,7 +12,7 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.admin.Lookups;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -13,6 +13,7 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.port.LogNeeds.Need;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.ArrayList;

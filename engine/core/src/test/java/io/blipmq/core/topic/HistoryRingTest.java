@@ -12,6 +12,8 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.topic.arrival.ArrivalMark;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -15,6 +15,7 @@ import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

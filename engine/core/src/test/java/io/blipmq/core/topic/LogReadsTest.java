@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.port.LogPage;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

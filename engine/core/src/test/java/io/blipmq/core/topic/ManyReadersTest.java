@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.Engine;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

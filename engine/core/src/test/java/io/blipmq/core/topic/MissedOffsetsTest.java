@@ -1,9 +1,9 @@
 package io.blipmq.core.topic;
 
 import static io.blipmq.core.Engine.qos0;
-import static io.blipmq.core.topic.Missed.CERTAIN;
-import static io.blipmq.core.topic.Missed.NONE;
-import static io.blipmq.core.topic.Missed.POSSIBLE;
+import static io.blipmq.core.topic.arrival.Missed.CERTAIN;
+import static io.blipmq.core.topic.arrival.Missed.NONE;
+import static io.blipmq.core.topic.arrival.Missed.POSSIBLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
@@ -15,6 +15,10 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.arrival.ArrivalClock;
+import io.blipmq.core.topic.arrival.ArrivalMark;
+import io.blipmq.core.topic.arrival.Missed;
+import io.blipmq.core.topic.arrival.Removal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -9,6 +9,8 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryFixture;
+import io.blipmq.core.topic.memory.MemoryPressure;
+import io.blipmq.core.topic.memory.StateBudget;
 import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

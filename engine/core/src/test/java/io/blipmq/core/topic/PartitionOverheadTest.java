@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,6 +12,7 @@ import io.blipmq.core.BacklogFixture;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,8 +2,8 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.JobPage;
 import io.blipmq.api.JobQuery;
-import io.blipmq.core.delivery.Progress;
-import io.blipmq.core.delivery.TimeHistogram;
+import io.blipmq.core.delivery.status.Progress;
+import io.blipmq.core.delivery.status.TimeHistogram;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Query;

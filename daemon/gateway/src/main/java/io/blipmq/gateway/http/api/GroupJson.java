@@ -5,7 +5,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.GroupStatus;
 import io.blipmq.core.admin.GroupTotals;
-import io.blipmq.core.delivery.Progress;
+import io.blipmq.core.delivery.status.Progress;
 import io.blipmq.core.registry.DeadLetterTotals;
 import io.blipmq.wire.JsonWriter;
 import java.util.HashMap;

@@ -5,7 +5,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.admin.Lookups;
 import io.blipmq.core.search.LookupResult;
 import io.blipmq.core.search.Watch;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;

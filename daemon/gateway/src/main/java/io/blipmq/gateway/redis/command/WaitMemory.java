@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.topic.memory.Share;
 import io.blipmq.gateway.connection.GatewayServices;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,7 +26,7 @@ final class WaitMemory {
   long reserve(List<Key> keys) {
     services.refuseIfFull(keys.size() - 1);
     long bytes = keys.stream().mapToLong(key -> KEY_BYTES + 3L * key.name().length).sum();
-    long limit = services.broker().budget().limitBytes() / 4;
+    long limit = services.broker().budget().bytes(Share.KEY_WAITERS);
     if (used.addAndGet(bytes) > limit && bytes > SMALL_BYTES) {
       used.addAndGet(-bytes);
       throw new BlipException.QueueFull(

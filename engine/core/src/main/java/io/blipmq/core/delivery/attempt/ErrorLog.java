@@ -9,7 +9,7 @@ import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.LogReads;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

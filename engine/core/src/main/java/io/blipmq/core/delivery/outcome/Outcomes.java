@@ -4,7 +4,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.OutcomeUpdate;
 import io.blipmq.core.port.SparseNumbers;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

@@ -4,9 +4,9 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.OutcomeUpdate;
 import io.blipmq.core.port.SparseNumbers;
-import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.RowPosition;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.LightTopic;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import org.jspecify.annotations.Nullable;
 
 /**

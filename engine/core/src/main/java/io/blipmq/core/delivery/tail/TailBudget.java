@@ -3,7 +3,8 @@ package io.blipmq.core.delivery.tail;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
+import io.blipmq.core.topic.memory.Share;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -16,11 +17,6 @@ public final class TailBudget {
   /** The state that a pair reserves for its counters. */
   public static final int PAIR_BYTES = 2;
 
-  /** The cursors of all turns, and all windows, may take these fractions of the memory limit. */
-  private static final int TURNS_DIVISOR = 16;
-
-  private static final int WINDOWS_DIVISOR = 16;
-
   /** Even with ample memory, more cursors in turns would only delay the other clients. */
   private static final int MAX_PACED_CURSORS = 1 << 15;
 
@@ -32,11 +28,6 @@ public final class TailBudget {
 
   /** So many entries keep their published message, whose memory nobody counts beside a copy. */
   private static final int MAX_WITH_MESSAGE = 1_024;
-
-  /** The light messages of one tail, and of all, may take these fractions of the memory limit. */
-  private static final int LIGHT_DIVISOR = 64;
-
-  private static final int ALL_LIGHT_DIVISOR = 16;
 
   /** Light messages are charged in steps of this size. */
   private static final int LIGHT_BYTES_AT_ONCE = 4 << 10;
@@ -68,7 +59,7 @@ public final class TailBudget {
   public TailBudget(EngineServices services, long cursorBytes) {
     this.services = services;
     this.cursorBytes = cursorBytes;
-    this.queue = new TurnQueue(services.budget().limitBytes() / TURNS_DIVISOR / cursorBytes);
+    this.queue = new TurnQueue(services.budget().bytes(Share.TAIL_TURNS) / cursorBytes);
   }
 
   /** Returns the state that so many partitions and pairs take. */
@@ -105,9 +96,9 @@ public final class TailBudget {
   }
 
   boolean hasRoomForLight(long tailBytes) {
-    long limit = services.budget().limitBytes();
-    return tailBytes * services.environment().limitDivisor() < limit / LIGHT_DIVISOR
-        && chargedLightBytes < limit / ALL_LIGHT_DIVISOR;
+    MemoryBudget memory = services.budget();
+    return tailBytes * services.environment().limitDivisor() < memory.bytes(Share.LIGHT_MESSAGES)
+        && chargedLightBytes < memory.bytes(Share.ALL_LIGHT_MESSAGES);
   }
 
   /** Returns whether a new entry may keep its published message. Requires the index lock. */
@@ -117,7 +108,7 @@ public final class TailBudget {
 
   public boolean isCrowded() {
     MemoryBudget memory = services.budget();
-    return hasTooManyPairs() || !memory.fitsMargin(memory.limitBytes() / 8);
+    return hasTooManyPairs() || !memory.fitsMargin(memory.bytes(Share.STATE_MARGIN));
   }
 
   /** Returns whether memory is so full that each of many windows may hold only one delivery. */
@@ -138,7 +129,8 @@ public final class TailBudget {
   /** Returns whether cursors outside a turn would still leave ample room for other state. */
   public boolean hasSpareState() {
     MemoryBudget memory = services.budget();
-    return memory.state().usedBytes() < memory.state().limitBytes() - memory.limitBytes() / 8;
+    return memory.state().usedBytes()
+        < memory.state().limitBytes() - memory.bytes(Share.STATE_LEFT_WHEN_AMPLE);
   }
 
   /** Returns whether there is ample room for cursors whose turn ends before they have caught up. */
@@ -184,7 +176,7 @@ public final class TailBudget {
   /** Returns whether a turn may add cursors: until the others have twice the allowance. */
   public boolean mayGrow(long ownCursors) {
     long othersBytes = (lentCursors.get() - ownCursors) * cursorBytes;
-    return othersBytes < 2 * (services.budget().limitBytes() / TURNS_DIVISOR);
+    return othersBytes < 2 * services.budget().bytes(Share.TAIL_TURNS);
   }
 
   /** Changes the reservation of a turn that has begun. */
@@ -205,7 +197,7 @@ public final class TailBudget {
 
   private boolean hasRoomForTurn() {
     long lent = lentCursors.get();
-    return lent * cursorBytes < services.budget().limitBytes() / TURNS_DIVISOR
+    return lent * cursorBytes < services.budget().bytes(Share.TAIL_TURNS)
         && (lent < MAX_PACED_CURSORS || isCrowded());
   }
 
@@ -237,10 +229,10 @@ public final class TailBudget {
    */
   public boolean canAffordWindows() {
     long room = services.budget().bytesUntilShort();
-    return room >= 0 && expectedBytes.get() <= room + services.budget().limitBytes() / 16;
+    return room >= 0 && expectedBytes.get() <= room + services.budget().bytes(Share.TAIL_WINDOWS);
   }
 
   public boolean areWindowsFull() {
-    return windowBytes.get() > services.budget().limitBytes() / WINDOWS_DIVISOR;
+    return windowBytes.get() > services.budget().bytes(Share.TAIL_WINDOWS);
   }
 }

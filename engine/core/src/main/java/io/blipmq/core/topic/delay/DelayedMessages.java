@@ -21,6 +21,7 @@ import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -500,7 +501,7 @@ public final class DelayedMessages implements DelayStore {
     private void schedule(Delayed one) {
       if (!one.stored
           || (waitMillis <= SHORT_MILLIS
-              && index.payloadBytes() < services.budget().limitBytes() / 16)) {
+              && index.payloadBytes() < services.budget().bytes(Share.DELAYED_PAYLOADS))) {
         index.hold(one, record.message());
       }
       if (!one.stored && !one.lane.memoryOnly) {

@@ -17,6 +17,7 @@ import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +99,8 @@ final class Releases extends Timeout {
       boolean mayRead =
           !reading
               && unconfirmedBytes
-                  <= Math.min(MAX_UNCONFIRMED_BYTES, services.budget().limitBytes() / 32);
+                  <= Math.min(
+                      MAX_UNCONFIRMED_BYTES, services.budget().bytes(Share.RELEASED_PAYLOADS));
       while (!ready.isEmpty() || (mayRead && !unread.isEmpty())) {
         boolean itsTurnToRead = ready.isEmpty();
         // The lane stays in its queue until nothing can fail.

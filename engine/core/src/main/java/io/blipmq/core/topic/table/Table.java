@@ -6,7 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;

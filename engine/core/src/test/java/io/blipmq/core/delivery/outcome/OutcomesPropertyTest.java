@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.OutcomeUpdate;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;

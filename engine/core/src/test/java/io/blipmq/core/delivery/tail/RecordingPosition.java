@@ -1,6 +1,6 @@
 package io.blipmq.core.delivery.tail;
 
-import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.ArrayList;
 import java.util.List;
 

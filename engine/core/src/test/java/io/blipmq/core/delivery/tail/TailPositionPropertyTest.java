@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.Message;
 import io.blipmq.core.Engine;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.StateBudget;
+import io.blipmq.core.topic.memory.StateBudget;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

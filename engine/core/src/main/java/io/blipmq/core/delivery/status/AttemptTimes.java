@@ -1,4 +1,4 @@
-package io.blipmq.core.delivery;
+package io.blipmq.core.delivery.status;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.topic.EngineServices;
@@ -36,7 +36,7 @@ public final class AttemptTimes {
   /**
    * Counts ended attempts that began together. If it returns true, {@link #measure} must follow.
    */
-  boolean ended(long startNanos, int count) {
+  public boolean ended(long startNanos, int count) {
     untilSample -= count;
     return untilSample <= 0 || startNanos >= secondEndNanos;
   }
@@ -63,7 +63,7 @@ public final class AttemptTimes {
   /**
    * Measures the attempts of the last {@link #ended}. Only a job's first attempt has a wait time.
    */
-  void measure(Message message, long startNanos, boolean first, int count) {
+  public void measure(Message message, long startNanos, boolean first, int count) {
     int weight = nextSample(startNanos, count);
     double runSeconds = Math.max(0, services.nanos() - startNanos) / 1e9;
     runs.add(runSeconds, weight);

@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 /** Frees memory for publishers. Any thread that holds no partition's or subscription's lock. */
 public interface Reclaimer {

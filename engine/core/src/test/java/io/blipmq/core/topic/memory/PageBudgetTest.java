@@ -1,11 +1,11 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.Engine;
 import io.blipmq.core.Threshold;
-import io.blipmq.core.topic.PageBudget.Queue;
-import io.blipmq.core.topic.PageBudget.Waiter;
+import io.blipmq.core.topic.memory.PageBudget.Queue;
+import io.blipmq.core.topic.memory.PageBudget.Waiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

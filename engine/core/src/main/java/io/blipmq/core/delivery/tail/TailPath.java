@@ -1,4 +1,4 @@
-package io.blipmq.core.delivery;
+package io.blipmq.core.delivery.tail;
 
 /** The changes between a tail and cursors, which a simulation must all reach. */
 public enum TailPath {

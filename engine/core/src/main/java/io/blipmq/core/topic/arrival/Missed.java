@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.arrival;
 
 /** Whether a subscriber has missed messages, in rising order of certainty. */
 public enum Missed {

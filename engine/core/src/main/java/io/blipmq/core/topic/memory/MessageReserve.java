@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Only such messages count against it, and not the state and the unsettled messages that may
  * also exceed the limit. Any message that leaves a partition's memory refills it.
  */
-final class MessageReserve {
+public final class MessageReserve {
   private final MemoryBudget budget;
   private final AtomicLong taken = new AtomicLong();
 
@@ -22,7 +22,7 @@ final class MessageReserve {
    *
    * @param heldBytes the memory of the partition's messages that cannot give way
    */
-  boolean tryTake(long bytes, long heldBytes) {
+  public boolean tryTake(long bytes, long heldBytes) {
     long size = budget.reserveBytes();
     long room = heldBytes == 0 ? size : heldBytes < size / 4 ? size / 2 : 0;
     long above = Math.clamp(budget.usedBytes() + bytes - budget.ceilingBytes(), 0, bytes);
@@ -35,7 +35,7 @@ final class MessageReserve {
   }
 
   /** Whether messages use the reserve, because nothing could give way for them. */
-  boolean isInUse() {
+  public boolean isInUse() {
     return taken.get() > 0 && budget.usedBytes() > budget.ceilingBytes();
   }
 

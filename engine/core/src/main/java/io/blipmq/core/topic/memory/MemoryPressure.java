@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 /** How close the memory in use is to the limit. */
 public enum MemoryPressure {

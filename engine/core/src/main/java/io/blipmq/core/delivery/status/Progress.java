@@ -1,4 +1,4 @@
-package io.blipmq.core.delivery;
+package io.blipmq.core.delivery.status;
 
 import java.time.Duration;
 
@@ -24,7 +24,7 @@ public record Progress(
     boolean polled,
     Recent recent) {
 
-  Progress withLag(long messages) {
+  public Progress withLag(long messages) {
     return new Progress(consumers, messages, inFlight, alone, stuck, unasked, polled, recent);
   }
 

@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.blipmq.core.delivery;
+package io.blipmq.core.delivery.status;
 
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
@@ -19,7 +19,7 @@ public sealed interface MessageStatus {
   /**
    * A consumer has the message.
    *
-   * @param consumer its name, as {@link ConsumerState#peer}
+   * @param consumer its name, as {@code ConsumerState#peer}
    * @param attempt which delivery this is, from 1
    * @param since how long the consumer has had it
    * @param left the time until it is taken back

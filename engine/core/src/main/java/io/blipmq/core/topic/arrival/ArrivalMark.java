@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.arrival;
 
 /**
  * How far a subscriber has come in the order of the {@link ArrivalClock}.

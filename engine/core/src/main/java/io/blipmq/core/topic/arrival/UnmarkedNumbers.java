@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.arrival;
 
 /**
  * Bounds the memory-only messages that subscribers have got without a bookmark that covers them. A
@@ -22,7 +22,7 @@ public class UnmarkedNumbers {
     return number <= unmarked && number - marked <= lead;
   }
 
-  final void addTo(UnmarkedNumbers other) {
+  public final void addTo(UnmarkedNumbers other) {
     long number;
     long marked;
     synchronized (this) {

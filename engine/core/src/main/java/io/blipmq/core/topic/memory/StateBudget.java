@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 import io.blipmq.api.BlipException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -75,7 +75,7 @@ public final class StateBudget {
 
   private long recoveredLimit() {
     long recovered = recoveredState;
-    return recovered == 0 ? 0 : recovered + memory.limitBytes() / 32;
+    return recovered == 0 ? 0 : recovered + memory.bytes(Share.ABOVE_RECOVERED_STATE);
   }
 
   /**
@@ -85,7 +85,7 @@ public final class StateBudget {
    */
   public void checkContent(long bytes, String what) {
     check(bytes, what, 0, memory.reserveBytes() / 4 - borrowed.get());
-    checkTotal(bytes, what, limitWithMargin(8) - memory.reserveBytes());
+    checkTotal(bytes, what, memory.limitWith(Share.STATE_MARGIN) - memory.reserveBytes());
   }
 
   /** Whether only reserves are left for state, which are not for more of what has grown. */
@@ -143,7 +143,7 @@ public final class StateBudget {
   }
 
   private void check(long bytes, String what, long leastLimit, long extraBytes) {
-    if (used.get() > limitBytes() - memory.limitBytes() / 64 * 3) {
+    if (used.get() > limitBytes() - memory.bytes(Share.STATE_LEFT_WHEN_SCARCE)) {
       scarce.set(true);
     }
     boolean mayOverdraw = Thread.currentThread().equals(overdrawing);
@@ -156,7 +156,7 @@ public final class StateBudget {
               + " the %d allowed; delete some, or raise memory_limit_bytes"
                   .formatted(limitBytes()));
     }
-    checkTotal(bytes, what, limitWithMargin(8));
+    checkTotal(bytes, what, memory.limitWith(Share.STATE_MARGIN));
   }
 
   /**
@@ -165,13 +165,7 @@ public final class StateBudget {
    * @throws BlipException.QueueFull if it does not
    */
   public void checkConsumer(long bytes) {
-    checkTotal(bytes, "another consumer", limitWithMargin(4));
-  }
-
-  /** Returns the memory limit plus a fraction of it. */
-  private long limitWithMargin(int divisor) {
-    long limit = memory.currentLimitBytes();
-    return limit + limit / divisor;
+    checkTotal(bytes, "another consumer", memory.limitWith(Share.CONSUMER_MARGIN));
   }
 
   private void checkTotal(long bytes, String what, long most) {
@@ -207,7 +201,7 @@ public final class StateBudget {
   }
 
   private long borrowedAllowance() {
-    return memory.limitBytes() / 16;
+    return memory.bytes(Share.BORROWED_STATE);
   }
 
   /** Whether some state is borrowed, and all state together exceeds even the raised limit. */
@@ -246,12 +240,12 @@ public final class StateBudget {
   }
 
   public long limitBytes() {
-    return memory.limitBytes() / 2 + Math.min(retained.get(), retainedAllowance);
+    return memory.bytes(Share.STATE) + Math.min(retained.get(), retainedAllowance);
   }
 
   /** Returns the raised limit, an eighth higher, for state that is added in order to free state. */
   public long overdraftBytes() {
-    return limitBytes() + memory.limitBytes() / 16;
+    return limitBytes() + memory.bytes(Share.STATE_OVERDRAFT);
   }
 
   /** Runs an action that may add state up to {@link #overdraftBytes}. Needs the registry lock. */
@@ -266,7 +260,7 @@ public final class StateBudget {
 
   /** Whether the memory for state is so short that idle topics should be deleted early. */
   public boolean isShort() {
-    return used.get() > limitBytes() - memory.limitBytes() / 16;
+    return used.get() > limitBytes() - memory.bytes(Share.STATE_LEFT_WHEN_SHORT);
   }
 
   /**

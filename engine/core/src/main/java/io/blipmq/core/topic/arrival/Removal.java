@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.arrival;
 
 /**
  * The last of some messages that are gone.

@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 import io.blipmq.api.Message;
 import java.util.Map;
@@ -20,10 +20,7 @@ public final class MemoryBudget {
   /** The overhead of a string, in bytes. */
   private static final long TEXT_BYTES = 48;
 
-  /** The reserve, as a fraction of the limit. */
-  private static final int RESERVE_DIVISOR = 64;
-
-  static final long MIN_BACKLOG_SHARE_BYTES = 512 << 10;
+  public static final long MIN_BACKLOG_SHARE_BYTES = 512 << 10;
   private static final long MAX_BACKLOG_SHARE_BYTES = 64 << 20;
 
   /** Memory counts as full for this long after a message was refused. */
@@ -55,7 +52,7 @@ public final class MemoryBudget {
     this.configuredLimit = limitBytes;
     this.limit = limitBytes;
     this.state = new StateBudget(this, retainedAllowanceBytes);
-    this.reliefMark = limitBytes / 4 * 3;
+    this.reliefMark = Share.SHORT.of(limitBytes);
   }
 
   public StateBudget state() {
@@ -64,13 +61,24 @@ public final class MemoryBudget {
 
   /** Raises the limit, if necessary, to leave room above this much recovered state. */
   void leaveRoomAbove(long stateBytes) {
-    limit = Math.max(configuredLimit, stateBytes + configuredLimit / 8);
+    limit = Math.max(configuredLimit, stateBytes + bytes(Share.STATE_MARGIN));
     relieveAbove(0);
   }
 
   /** Returns the limit in force, which {@link #leaveRoomAbove} may have raised. */
   long currentLimitBytes() {
     return limit;
+  }
+
+  /** Returns the limit in force, and a margin above it. */
+  long limitWith(Share margin) {
+    long most = limit;
+    return most + margin.of(most);
+  }
+
+  /** Returns a share of the configured limit. */
+  public long bytes(Share share) {
+    return share.of(configuredLimit);
   }
 
   /** Returns the most memory that a string can take: two bytes for each character. */
@@ -84,7 +92,7 @@ public final class MemoryBudget {
   }
 
   /** Charges bytes if no memory has to give way for them. */
-  boolean tryTakeWithoutRelief(long bytes) {
+  public boolean tryTakeWithoutRelief(long bytes) {
     return tryTakeUpTo(bytes, reliefMark);
   }
 
@@ -99,7 +107,7 @@ public final class MemoryBudget {
   /** Lets publishers pass undisturbed up to this use of memory, and while it is not short. */
   public void relieveAbove(long bytes) {
     long most = limit;
-    reliefMark = Math.clamp(bytes, most / 4 * 3, most);
+    reliefMark = Math.clamp(bytes, Share.SHORT.of(most), most);
   }
 
   /** Returns the use of memory up to which {@link #tryTake} succeeds. */
@@ -109,21 +117,21 @@ public final class MemoryBudget {
 
   /** Returns the room that is kept from whatever has filled the memory. */
   public long reserveBytes() {
-    return configuredLimit / RESERVE_DIVISOR;
+    return bytes(Share.RESERVE);
   }
 
-  MessageReserve reserve() {
+  public MessageReserve reserve() {
     return reserve;
   }
 
   /** Releases the memory of a partition's messages, which refills the reserve. */
-  void releaseMessages(long bytes) {
+  public void releaseMessages(long bytes) {
     release(bytes);
     reserve.refill(bytes);
   }
 
   /** Counts a publication that was refused for lack of memory. */
-  void messageRefused(long nowNanos) {
+  public void messageRefused(long nowNanos) {
     refusedNanos = nowNanos;
     messageRefusals.incrementAndGet();
   }
@@ -140,17 +148,17 @@ public final class MemoryBudget {
 
   /** Returns how much of one partition's backlog a reader may keep in memory. */
   public long backlogShareBytes() {
-    return Math.clamp(configuredLimit / 16, MIN_BACKLOG_SHARE_BYTES, MAX_BACKLOG_SHARE_BYTES);
+    return Math.clamp(bytes(Share.BACKLOG), MIN_BACKLOG_SHARE_BYTES, MAX_BACKLOG_SHARE_BYTES);
   }
 
   /** Returns whether bytes fit within the limit and the quarter above it. */
   public boolean fitsMargin(long bytes) {
-    return used.get() + bytes <= limit + limit / 4;
+    return used.get() + bytes <= limitWith(Share.CONSUMER_MARGIN);
   }
 
   /** Like {@link #tryTake}, for work that must go on when messages have filled the limit. */
-  boolean tryTakeMargin(long bytes) {
-    return tryTakeUpTo(bytes, limit + limit / 4);
+  public boolean tryTakeMargin(long bytes) {
+    return tryTakeUpTo(bytes, limitWith(Share.CONSUMER_MARGIN));
   }
 
   /**
@@ -206,7 +214,9 @@ public final class MemoryBudget {
   }
 
   private boolean isWithinShare(long held, long usedNow) {
-    return held <= 0 || !isShort(usedNow) || held < (limit + limit / 4 - usedNow) / 4;
+    return held <= 0
+        || !isShort(usedNow)
+        || held < (limitWith(Share.CONSUMER_MARGIN) - usedNow) / 4;
   }
 
   /**
@@ -225,7 +235,7 @@ public final class MemoryBudget {
   /** Charges or releases the memory of outcomes; returns how much of their share is left. */
   public long takeForOutcomes(long bytes) {
     take(bytes);
-    return configuredLimit / 8 - outcomes.addAndGet(bytes);
+    return bytes(Share.OUTCOMES) - outcomes.addAndGet(bytes);
   }
 
   public MemoryPressure pressure() {
@@ -243,7 +253,7 @@ public final class MemoryBudget {
 
   /** Returns the use of memory above which it is short: three quarters of the limit. */
   public long shortFromBytes() {
-    return limit / 4 * 3;
+    return Share.SHORT.of(limit);
   }
 
   public long usedBytes() {

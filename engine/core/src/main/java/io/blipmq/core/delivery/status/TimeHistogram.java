@@ -1,4 +1,4 @@
-package io.blipmq.core.delivery;
+package io.blipmq.core.delivery.status;
 
 import java.util.Arrays;
 import java.util.Collections;

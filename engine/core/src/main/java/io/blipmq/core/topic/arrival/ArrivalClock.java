@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.arrival;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -65,7 +65,7 @@ public final class ArrivalClock {
   }
 
   /**
-   * Returns the lock under which a publication is numbered and indexed; see {@link IndexingReader}.
+   * Returns the lock under which a publication is numbered and indexed; see {@code IndexingReader}.
    */
   public Object indexLock() {
     return indexLock;
@@ -117,7 +117,7 @@ public final class ArrivalClock {
   }
 
   /** Notes that recovery has read messages without a number. */
-  void readUnnumbered() {
+  public void readUnnumbered() {
     readUnnumbered = true;
   }
 

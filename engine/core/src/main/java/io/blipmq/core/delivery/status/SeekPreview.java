@@ -1,4 +1,4 @@
-package io.blipmq.core.delivery;
+package io.blipmq.core.delivery.status;
 
 /**
  * The effect that a group's seek would have in one partition.

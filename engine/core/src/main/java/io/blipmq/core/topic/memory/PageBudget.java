@@ -1,4 +1,4 @@
-package io.blipmq.core.topic;
+package io.blipmq.core.topic.memory;
 
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.runtime.Timeout;
@@ -123,7 +123,7 @@ public final class PageBudget extends Timeout {
   }
 
   public long limitBytes() {
-    return budget.limitBytes() / 8;
+    return budget.bytes(Share.PAGES);
   }
 
   public long usedBytes() {
