@@ -17,7 +17,7 @@ import fleet_day
 from broker import DEFAULT_LAUNCHER, check
 from devices import Fleet
 from fleet_servers import Conditions, Servers, Setup
-from many_topics import STEADY_DEVICES, UNSYNCED, Load, compile_spread
+from many_topics import STEADY_DEVICES, Load, compile_spread
 from servers import HOST, PEERS, Peer, Server
 
 OURS = "BlipMQ"
@@ -99,8 +99,7 @@ def bench(options: str, sources: Sources, scale: Scale) -> Iterator[Sample]:
         return json.loads(done.stdout)
 
     with ExitStack() as stack:
-        settings = UNSYNCED if "--qos 1" in options else {}
-        servers = {title: Server(stack, source, **settings) for title, source in sources.items()}
+        servers = {title: Server(stack, source) for title, source in sources.items()}
         run(OURS, 0, scale.warm_up)
         for title in [*sources] * scale.rounds:
             report = run(title, scale.peer_warm_up, seconds)
@@ -189,6 +188,9 @@ WORKLOADS = {
     ),
     "stored": Workload(
         "Stored messages", "One topic, stored and confirmed", partial(bench, "--qos 1 --window 100"), [JETSTREAM]
+    ),
+    "awaited": Workload(
+        "Stored messages", "One topic, each message awaited", partial(bench, "--qos 1 --window 1"), [JETSTREAM]
     ),
     "steady": Workload("Latency", "1,000 steady devices", steady, [NATS_MQTT, FLASHMQ]),
     "slow-fan-out": Workload(

@@ -6,7 +6,7 @@ topics, except "new", which has one for each message. In "connections", each top
 "steady", each device sends ten readings a second to its own subscriber, and the figure is the 99th percentile of the
 delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in the "redis" rows, and in the "events" rows,
 whose subscriber reads an event stream. The "session" rows have QoS 1 and a persistent subscriber. A row that ends in
-"-new" has new topics. At QoS 1, BlipMQ confirms before it syncs, except in "qos1-synced".
+"-new" has new topics. At QoS 1, BlipMQ confirms before it syncs, unless you pass --synced.
 
 Each row gets fresh brokers, which warm up and then take turns. Prints a Markdown table of medians; a ratio is the
 median of the rounds' ratios. Exits with 1 unless every message arrives. Requires a built checkout and a C compiler.
@@ -48,7 +48,6 @@ ROWS = {
     "events": ("", ["events"]),
     "events-new": ("-t 0", ["events"]),
     "qos1": ("-q", ["mqtt"]),
-    "qos1-synced": ("-q", ["mqtt"]),
     "session": ("-q -k", ["mqtt"]),
     "session-new": ("-t 0 -q -k", ["mqtt"]),
     "retained": ("-r", ["mqtt"]),
@@ -56,10 +55,7 @@ ROWS = {
     "steady": ("", ["mqtt"]),
 }
 UNSYNCED = {"BLIPMQ_WAL_FSYNC_POLICY": "interval_ms:20"}
-SETTINGS = {
-    "no-history": {"BLIPMQ_QUEUES_HISTORY_IN_MEMORY": "false"},
-    **dict.fromkeys(("qos1", "session", "session-new"), UNSYNCED),
-}
+SETTINGS = {"no-history": {"BLIPMQ_QUEUES_HISTORY_IN_MEMORY": "false"}}
 
 
 @dataclass
@@ -76,8 +72,10 @@ class Result:
 class Load:
     """A broker, and the spread.c that is connected to it. Both run until the stack closes."""
 
-    def __init__(self, stack: ExitStack, title: str, source: Peer | Path, row: str, sizes: str = "") -> None:
-        self.server, self.result = Server(stack, source, **SETTINGS.get(row, {})), Result(title)
+    def __init__(
+        self, stack: ExitStack, title: str, source: Peer | Path, row: str, sizes: str = "", **settings: str
+    ) -> None:
+        self.server, self.result = Server(stack, source, **SETTINGS.get(row, {}), **settings), Result(title)
         arguments, protocols = ROWS[row]
         protocol = source.protocol if isinstance(source, Peer) else protocols[0]
         command = [str(SPREAD), "-p", str(self.server.port), "-x", protocol, *arguments.split(), *sizes.split()]
@@ -121,10 +119,11 @@ def measure(row: str, options: argparse.Namespace) -> list[Result]:
     sources.update({peer.title: peer for peer in options.peers if peer.protocol in ROWS[row][1]})
     if row == "steady":
         return [measure_steady(title, source, options.steady_seconds) for title, source in sources.items()]
+    sizes, settings = f"-b {options.bytes} -l {options.name_bytes}", {} if options.synced else UNSYNCED
     with ExitStack() as stack:
         loads = []
         for title, source in sources.items():
-            loads.append(Load(stack, title, source, row, f"-b {options.bytes} -l {options.name_bytes}"))
+            loads.append(Load(stack, title, source, row, sizes, **settings))
             loads[-1].take_turn(PEER_WARM_UP_SECONDS if isinstance(source, Peer) else options.warm_up, measured=False)
         for load in loads * options.rounds:
             load.take_turn(options.seconds, measured=True)
@@ -163,6 +162,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--other", type=Path, help="another built checkout, as a further peer")
     parser.add_argument("--bytes", type=int, default=256, help="the size of a payload, from 32 to 65,536")
     parser.add_argument("--name-bytes", type=int, default=20, help="the size of a topic's name, from 20 to 200")
+    parser.add_argument("--synced", action="store_true", help="keeps the default of wal.fsync_policy")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=1, help="the length of each turn")
     parser.add_argument("--warm-up", type=float, default=15, help="seconds for BlipMQ in each row")
