@@ -11,7 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ring of recycled pages, into which many busy partitions copy their small messages. The
+ * One ring of recycled pages, into which many busy partitions copy their messages. The
  * collector then never copies those messages, because their objects die young. Any thread.
  *
  * <pre>
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * #makeRoom} must be called without any partition's lock.
  */
 public final class HistoryRing {
-  private static final int PAGE_BYTES = 64 << 10;
+  private static final int PAGE_BYTES = 128 << 10;
   private static final int MIN_PAGE_BYTES = 2 << 10;
 
   /** Positions within one chunk must differ by less than 2 GiB. */
@@ -71,6 +71,8 @@ public final class HistoryRing {
       used += length;
     }
   }
+
+  final SharedMessages largeMessages = new SharedMessages();
 
   private final MemoryBudget budget;
   private final int pageShift;

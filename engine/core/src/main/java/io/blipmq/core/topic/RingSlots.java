@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * lock; any thread may read the slots of visible messages.
  *
  * <pre>
- *   entry:   time (33 bits) │ used │ QoS 1 │ detailed │ record's length (14) │ memory (14)
+ *   entry:   time (29 bits) │ used │ QoS 1 │ detailed │ record's length (16) │ memory (16)
  *            arrival number (33 bits) │ position (31)
  *   record:  the payload; if detailed, after its {@link RecordMetadata}
  * </pre>
@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
  * Only {@link #message} reads the ring, so everything else stays valid after a page is recycled.
  */
 final class RingSlots {
-  /** The collector copies a larger message about as fast as the ring would. */
-  private static final int MAX_MEMORY_BYTES = 8 << 10;
+  /** A larger message could leave much of a page empty. */
+  private static final int MAX_MEMORY_BYTES = 33 << 10;
 
-  private static final int SIZE_BITS = 14;
+  private static final int SIZE_BITS = 16;
   private static final int SIZE_MASK = (1 << SIZE_BITS) - 1;
-  private static final long DETAILED = 1L << 28;
-  private static final long AT_LEAST_ONCE = 1L << 29;
-  private static final long USED = 1L << 30;
-  private static final int DISTANCE_SHIFT = 31;
+  private static final long DETAILED = 1L << 32;
+  private static final long AT_LEAST_ONCE = 1L << 33;
+  private static final long USED = 1L << 34;
+  private static final int TIME_SHIFT = 35;
+  private static final int ARRIVAL_SHIFT = 31;
   private static final byte[] NO_METADATA = {};
 
   private final HistoryRing ring;
@@ -77,7 +78,7 @@ final class RingSlots {
   boolean append(int slot, Message message, long arrival) {
     long time = message.createdMillis() - firstMillis;
     long lag = message.receivedMillis() - message.createdMillis();
-    if (!fits(time) || !fits(arrival - firstArrival) || (int) lag != lag) {
+    if (!fits(time, TIME_SHIFT) || !fits(arrival - firstArrival, ARRIVAL_SHIFT) || (int) lag != lag) {
       return false;
     }
     boolean detailed = RecordMetadata.isNeeded(message);
@@ -98,13 +99,13 @@ final class RingSlots {
     long flags =
         (message.qos() == QoS.AT_LEAST_ONCE ? AT_LEAST_ONCE : 0) | (detailed ? DETAILED : 0);
     long sizes = (long) (metadata.length + message.size()) << SIZE_BITS | message.memoryBytes();
-    entries[2 * slot] = time << DISTANCE_SHIFT | USED | flags | sizes;
-    entries[2 * slot + 1] = (arrival - firstArrival) << DISTANCE_SHIFT | (position - firstPosition);
+    entries[2 * slot] = time << TIME_SHIFT | USED | flags | sizes;
+    entries[2 * slot + 1] = (arrival - firstArrival) << ARRIVAL_SHIFT | (position - firstPosition);
     return true;
   }
 
-  private static boolean fits(long distance) {
-    return distance << DISTANCE_SHIFT >> DISTANCE_SHIFT == distance;
+  private static boolean fits(long distance, int shift) {
+    return distance << shift >> shift == distance;
   }
 
   /** Empties a slot that is not visible. */
@@ -130,19 +131,16 @@ final class RingSlots {
         (entry & DETAILED) == 0
             ? Message.builder(record)
             : RecordMetadata.read(ByteBuffer.wrap(record));
-    return message
-        .qos(qos(slot))
-        .createdMillis(createdMillis(slot))
-        .brokerTimes(receivedMillis(slot), 0)
-        .build();
+    message.qos(qos(slot)).createdMillis(createdMillis(slot)).brokerTimes(receivedMillis(slot), 0);
+    return ring.largeMessages.share(position, message.build());
   }
 
   long arrival(int slot) {
-    return firstArrival + (entries[2 * slot + 1] >> DISTANCE_SHIFT);
+    return firstArrival + (entries[2 * slot + 1] >> ARRIVAL_SHIFT);
   }
 
   long createdMillis(int slot) {
-    return firstMillis + (entries[2 * slot] >> DISTANCE_SHIFT);
+    return firstMillis + (entries[2 * slot] >> TIME_SHIFT);
   }
 
   long receivedMillis(int slot) {

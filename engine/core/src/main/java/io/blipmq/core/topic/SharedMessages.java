@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives all subscriptions that read a large message back from the log the same copy of it. A page
+ * Gives all subscriptions that read a large message back, from the log or the ring, the same copy of it. A page
  * has at least one message, however little memory is left, so hundreds of subscribers that are
  * behind on one topic would otherwise fill the heap with copies. Any thread.
  *
@@ -24,7 +24,7 @@ final class SharedMessages {
 
   private record Place(int topic, int partition, long offset, long createdMillis) {}
 
-  private record Entry(Place place, WeakReference<Message> message) {}
+  private record Entry(Object place, WeakReference<Message> message) {}
 
   /** Replaces a page's large messages with the shared copies. */
   LogPage share(ReadRequest request, LogPage page) {
@@ -37,7 +37,19 @@ final class SharedMessages {
     }
     Place place = new Place(request.topic(), request.partition(), offset, message.createdMillis());
     // Neighbors in a partition never take each other's slot.
-    int slot = Math.floorMod(offset + 97L * request.topic() + 389L * request.partition(), SLOTS);
+    long number = offset + 97L * request.topic() + 389L * request.partition();
+    return shared(place, number, message);
+  }
+
+  /** Returns the shared copy of the message at a position in the ring. */
+  Message share(long position, Message message) {
+    return message.memoryBytes() < MIN_BYTES
+        ? message
+        : shared(position, position / MIN_BYTES, message);
+  }
+
+  private Message shared(Object place, long number, Message message) {
+    int slot = Math.floorMod(number, SLOTS);
     Entry entry = slots.get(slot);
     Message known = entry != null && entry.place().equals(place) ? entry.message().get() : null;
     if (known != null) {

@@ -221,6 +221,25 @@ final class HistoryRingTest {
     assertThat(scan("t/0")).isEqualTo(texts("t/0", 0, end));
   }
 
+  @Test
+  void theReadersOfALargeMessageShareOneCopy() {
+    for (int i = 0; i < 40; i++) {
+ engine.publish("large", Message.of(new byte[20_000])).confirmed();
+      flood(20);
+    }
+    Chunk last = chunkOf("large", 39);
+    assertThat(last.ringSlots().has((int) (39 - last.base))).isTrue();
+
+    Message first = last.message(39);
+
+    assertThat(first.size()).isEqualTo(20_000);
+    assertThat(last.message(39)).isSameAs(first);
+  }
+
+  private Chunk chunkOf(String topic, long offset) {
+    return engine.broker.topic(topic).partitions().getFirst().resume(offset).chunk();
+  }
+
   private static List<Object> fields(Message message) {
     List<Object> fields = new ArrayList<>();
     message.headers().forEach(fields::add);
@@ -236,9 +255,9 @@ final class HistoryRingTest {
     boolean[] has = new boolean[6];
     for (int i = 0; i < 400; i++) {
       has[random.nextInt(has.length)] ^= random.nextInt(4) == 0;
-      byte[] array = new byte[8_100];
+      byte[] array = new byte[33_800];
       random.nextBytes(array);
-      int size = random.nextInt(10) == 0 ? 8_000 + random.nextInt(95) : random.nextInt(20);
+      int size = random.nextInt(10) == 0 ? 33_600 + random.nextInt(195) : random.nextInt(20);
       Message.Builder message =
           Message.builder(array, random.nextInt(5), size)
               .qos(has[0] ? QoS.AT_LEAST_ONCE : QoS.AT_MOST_ONCE)
