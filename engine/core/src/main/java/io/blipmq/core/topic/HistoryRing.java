@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ring of recycled pages, into which many busy partitions copy their messages. The
- * collector then never copies those messages, because their objects die young. Any thread.
+ * One ring of recycled pages, into which many busy partitions copy their messages. The collector
+ * then never copies those messages, because their objects die young. Any thread.
  *
  * <pre>
  *            start                                   end

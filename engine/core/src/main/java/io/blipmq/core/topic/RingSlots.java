@@ -78,7 +78,9 @@ final class RingSlots {
   boolean append(int slot, Message message, long arrival) {
     long time = message.createdMillis() - firstMillis;
     long lag = message.receivedMillis() - message.createdMillis();
-    if (!fits(time, TIME_SHIFT) || !fits(arrival - firstArrival, ARRIVAL_SHIFT) || (int) lag != lag) {
+    if (!fits(time, TIME_SHIFT)
+        || !fits(arrival - firstArrival, ARRIVAL_SHIFT)
+        || (int) lag != lag) {
       return false;
     }
     boolean detailed = RecordMetadata.isNeeded(message);

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives all subscriptions that read a large message back, from the log or the ring, the same copy of it. A page
- * has at least one message, however little memory is left, so hundreds of subscribers that are
- * behind on one topic would otherwise fill the heap with copies. Any thread.
+ * Gives all subscriptions that read a large message back, from the log or the ring, the same copy
+ * of it. A page has at least one message, however little memory is left, so hundreds of subscribers
+ * that are behind on one topic would otherwise fill the heap with copies. Any thread.
  *
  * <p>The table is direct-mapped, and its references are weak: it keeps no message alive.
  */

@@ -30,9 +30,9 @@
  * it never calls a subscription, but a subscription may take it while holding its own.
  *
  * <p>All histories in memory share the {@code HistoryBudget}. One of many busy partitions copies
- * its messages into the {@code HistoryRing}, and any thread copies them back. This package
- * builds on {@code memory} and {@code arrival}, and {@code delay}, {@code schedule} and {@code
- * table} build on it.
+ * its messages into the {@code HistoryRing}, and any thread copies them back. This package builds
+ * on {@code memory} and {@code arrival}, and {@code delay}, {@code schedule} and {@code table}
+ * build on it.
  */
 @NullMarked
 package io.blipmq.core.topic;

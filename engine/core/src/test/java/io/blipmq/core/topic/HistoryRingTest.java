@@ -224,7 +224,7 @@ final class HistoryRingTest {
   @Test
   void theReadersOfALargeMessageShareOneCopy() {
     for (int i = 0; i < 40; i++) {
- engine.publish("large", Message.of(new byte[20_000])).confirmed();
+      engine.publish("large", Message.of(new byte[20_000])).confirmed();
       flood(20);
     }
     Chunk last = chunkOf("large", 39);
