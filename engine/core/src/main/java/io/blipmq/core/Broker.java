@@ -149,7 +149,7 @@ public final class Broker implements AutoCloseable {
             registryConfig(config, log.isPresent()), services, state, this::startMaintenance);
     this.topics = registry.topics();
     this.subscriptions = registry.subscriptions();
-    this.needs = new EngineNeeds(topics, subscriptions, services.pins());
+    this.needs = new EngineNeeds(topics, subscriptions, registry.tables(), services.pins());
     this.explainer =
         new Explainer(
             new EngineView(

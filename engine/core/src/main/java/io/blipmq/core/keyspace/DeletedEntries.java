@@ -1,5 +1,7 @@
 package io.blipmq.core.keyspace;
 
+import io.blipmq.core.topic.table.DeletedRanges.Range;
+import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
@@ -17,24 +19,20 @@ import org.jspecify.annotations.Nullable;
  * The offsets that XDEL has hidden in one stream, as ranges in a table. Any thread may query them;
  * changes and counts need the stream's lock.
  *
- * <p>The row {@code <topic serial>/} has the topic's name and the greatest deleted ID. Each range
- * is a row {@code <topic serial>/<first offset in hexadecimal>} that holds its exclusive end. When
+ * <p>The row {@code <topic serial>/} has the topic's name and the greatest deleted ID. The others are {@link DeletedRanges}. When
  * two ranges merge, the merged one is written first, so neither a reader nor a crash loses
  * anything.
  */
 final class DeletedEntries {
-  static final String TABLE = "redis/deleted";
+  
   static final int MAX_RANGES = 100_000;
 
   private static final String MAX_ID = "max-id";
 
-  /** From an offset (inclusive) to another (exclusive). */
-  record Range(long from, long to) {}
-
   private final Table table;
   private final String topic;
   private final String prefix;
-  private final NavigableMap<String, Message> rows;
+  private final DeletedRanges rows;
   private volatile int ranges;
   private long offsets;
   private volatile StreamId maxId = StreamId.MIN;
@@ -42,8 +40,8 @@ final class DeletedEntries {
   DeletedEntries(Table table, BrokerTopic topic) {
     this.table = table;
     this.topic = topic.name();
-    this.prefix = topic.serial() + "/";
-    this.rows = table.entries().subMap(prefix, false, prefix + Character.MAX_VALUE, false);
+    this.rows = new DeletedRanges(table, topic);
+this.prefix = rows.prefix();
     Message head = table.get(prefix);
     if (head != null) {
       maxId =
@@ -52,7 +50,7 @@ final class DeletedEntries {
     long end = 0;
     for (Range range : all()) {
       if (range.from() < end) {
-        table.remove(key(range.from()), Table.NOBODY);
+        table.remove(rows.key(range.from()), Table.NOBODY);
       } else {
         counted(range, 1);
         end = range.to();
@@ -78,7 +76,7 @@ final class DeletedEntries {
   }
 
   List<Range> all() {
-    return rows.entrySet().stream().map(this::range).toList();
+    return rows.all();
   }
 
   /** Returns the range that contains an offset; null if the offset is not deleted. */
@@ -89,9 +87,7 @@ final class DeletedEntries {
 
   /** The last range that begins at or before an offset. */
   @Nullable Range atOrBefore(long offset) {
-    Map.Entry<String, Message> row =
-        ranges == 0 || offset < 0 ? null : rows.floorEntry(key(offset));
-    return row == null ? null : range(row);
+    return ranges == 0 ? null : rows.atOrBefore(offset);
   }
 
   /**
@@ -122,7 +118,7 @@ final class DeletedEntries {
     }
     var joined =
         new Range(before == null ? offset : before.from(), after == null ? offset + 1 : after.to());
-    table.put(key(joined.from()), Message.of(Long.toString(joined.to())), Table.NOBODY);
+    table.put(rows.key(joined.from()), Message.of(Long.toString(joined.to())), Table.NOBODY);
     counted(joined, 1);
     if (before != null) {
       counted(before, -1);
@@ -155,7 +151,7 @@ final class DeletedEntries {
   }
 
   private void remove(Range range) {
-    table.remove(key(range.from()), Table.NOBODY);
+    table.remove(rows.key(range.from()), Table.NOBODY);
     counted(range, -1);
   }
 
@@ -165,14 +161,4 @@ final class DeletedEntries {
     offsets += sign * (range.to() - range.from());
   }
 
-  private String key(long offset) {
-    return prefix + HexFormat.of().toHexDigits(offset);
-  }
-
-  private Range range(Map.Entry<String, Message> row) {
-    String key = row.getKey();
-    return new Range(
-        HexFormat.fromHexDigitsToLong(key, prefix.length(), key.length()),
-        Long.parseLong(row.getValue().text()));
-  }
 }

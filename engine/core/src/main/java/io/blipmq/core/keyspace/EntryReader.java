@@ -2,7 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.access.TopicLog;
-import io.blipmq.core.keyspace.DeletedEntries.Range;
+import io.blipmq.core.topic.table.DeletedRanges.Range;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
 import java.util.ArrayDeque;

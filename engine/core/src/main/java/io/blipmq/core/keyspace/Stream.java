@@ -1,5 +1,6 @@
 package io.blipmq.core.keyspace;
 
+import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.Broker;
@@ -8,7 +9,7 @@ import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.admin.Caller;
-import io.blipmq.core.keyspace.DeletedEntries.Range;
+import io.blipmq.core.topic.table.DeletedRanges.Range;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.List;
@@ -50,7 +51,7 @@ public final class Stream {
     this.broker = streams.keys.broker;
     this.engine = streams.keys.engine;
     this.log = engine.log(topic);
-    this.deleted = new DeletedEntries(broker.table(DeletedEntries.TABLE), topic);
+    this.deleted = new DeletedEntries(broker.table(DeletedRanges.TABLE), topic);
     this.reader = new EntryReader(log, deleted);
     this.nextTrimNanos = broker.environment().nanos().getAsLong();
   }

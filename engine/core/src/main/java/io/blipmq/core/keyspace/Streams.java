@@ -1,5 +1,6 @@
 package io.blipmq.core.keyspace;
 
+import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
@@ -54,7 +55,7 @@ public final class Streams {
     keepStoredStreams();
     dropStoredDefaults();
     DeletedEntries.removeOrphans(
-        broker.table(DeletedEntries.TABLE),
+        broker.table(DeletedRanges.TABLE),
         topic -> broker.findTopic(topic).map(found -> of(found).topic().serial()).orElse(-1L));
     for (String name : List.of(CreatedGroups.TABLE, DeliveredMark.TABLE)) {
       Table groups = broker.table(name);

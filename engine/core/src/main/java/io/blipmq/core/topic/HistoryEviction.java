@@ -143,6 +143,15 @@ public final class HistoryEviction {
 
   /** Returns how strongly the log's messages in an inclusive range of offsets are still needed. */
   LogNeeds.Need need(long first, long last) {
+    return need(first, last, false);
+  }
+
+  /** Like {@link #need}, for messages that a user has deleted. Only a reader can need them. */
+  public LogNeeds.Need needOfDeleted(long first, long last) {
+    return need(first, last, true);
+  }
+
+  private LogNeeds.Need need(long first, long last, boolean deleted) {
     record Snapshot(LogNeeds.Need need, List<PartitionReader> readers, boolean isFinal) {}
     Snapshot now =
         partition.locked(() -> {
@@ -153,7 +162,7 @@ public final class HistoryEviction {
           return last >= partition.visible()
                   || partition.indexingReaders().stream().anyMatch(one -> one.needs(first, last))
               ? new Snapshot(LogNeeds.Need.REQUIRED, List.of(), true)
-              : new Snapshot(needWithoutReaders(first, last), List.copyOf(readers), false);
+              : new Snapshot(deleted ? LogNeeds.Need.NONE : needWithoutReaders(first, last), List.copyOf(readers), false);
         });
     if (now.readers().stream().anyMatch(reader -> reader.needs(first, last))) {
       return LogNeeds.Need.REQUIRED;

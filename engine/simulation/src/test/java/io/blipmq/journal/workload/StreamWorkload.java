@@ -112,12 +112,11 @@ public final class StreamWorkload extends KeyWorkload {
 
   private void append() {
     if (!exists) {
-      // Without a retention, entries are history, which may go at any time.
       streams().toAppend(this, key(), true);
-      world
-          .broker()
-          .admin()
-          .alter(key(), TopicOptions.defaults().withRetention(Retention.ofMessages(10_000)));
+      if (random.nextBoolean()) {
+        var limited = TopicOptions.defaults().withRetention(Retention.ofMessages(10_000));
+        world.broker().admin().alter(key(), limited);
+      }
       world.awaitRecorded(done ->
           streams()
               .openForGroup(LocalCaller.BROKER, key(), GROUP)

@@ -1,5 +1,7 @@
 package io.blipmq.core.registry.recovery;
 
+import io.blipmq.core.topic.table.DeletedRanges;
+import io.blipmq.core.topic.table.Tables;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.LogNeeds;
@@ -33,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 public record EngineNeeds(
     TopicRegistry topics,
     SubscriptionRegistry subscriptions,
-    AtomicReference<List<LogNeeds.Pin>> pins)
+ Tables tables,
+ AtomicReference<List<LogNeeds.Pin>> pins)
     implements LogNeeds {
   private static final int MAX_TOPICS = 16;
   private static final int MAX_SUBSCRIPTIONS = 1_000;
@@ -57,11 +60,20 @@ public record EngineNeeds(
     Need need =
         entry instanceof TopicRow row
             ? (partition == 0 ? row.need(last) : Need.NONE)
-            : partition(entry, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
+            : partition(entry, partition).map(one -> need(one, first, last)).orElse(Need.NONE);
     // A topic that has just begun to rest has lost its readers, so ask its row.
     boolean changed =
         need != Need.REQUIRED && entry instanceof BrokerTopic && !entry.equals(topics.entry(topic));
     return changed ? need(topic, partition, first, last) : need;
+  }
+
+  /** A stream's unlimited retention does not keep the entries that have been deleted. */
+  private Need need(Partition partition, long first, long last) {
+    BrokerTopic topic = partition.topic();
+    boolean deleted =
+        StreamRetention.isUnlimited(topic)
+            && new DeletedRanges(tables.table(DeletedRanges.TABLE), topic).contains(first, last);
+    return deleted ? partition.eviction().needOfDeleted(first, last) : partition.need(first, last);
   }
 
   private static Optional<Partition> partition(@Nullable NumberedTopic entry, int index) {

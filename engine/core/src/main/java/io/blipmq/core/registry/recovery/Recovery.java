@@ -84,7 +84,7 @@ public final class Recovery implements MessageLog.Reader {
     this.epochs = registry.topics().epochs();
     this.numbering = topics.numbering();
     this.scheduler = scheduler;
-    this.needs = new EngineNeeds(topics, subscriptions, services.pins());
+    this.needs = new EngineNeeds(topics, subscriptions, tables, services.pins());
     services.arrivals().replaying();
   }
 
