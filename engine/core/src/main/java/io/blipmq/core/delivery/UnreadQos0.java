@@ -1,5 +1,8 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.core.delivery.tail.TailEntry;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 import io.blipmq.api.Message;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Partition;
@@ -7,12 +10,14 @@ import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.Collection;
 
 /**
- * The few QoS 0 messages of a partition that wait for absent readers, and so keep its topic from
+ * The few QoS 0 messages of a partition that wait for absent or stalled readers, and so keep its topic from
  * being deleted. Requires the registry lock, which keeps an absent reader from returning.
  *
  * @param readers all subscriptions that read the partition
+ * @param stalled whether a reader that has consumers is so far behind that it counts as absent
  */
-public record UnreadQos0(Partition partition, Collection<Subscription> readers) {
+public record UnreadQos0(
+    Partition partition, Collection<Subscription> readers, Predicate<Subscription> stalled) {
   /** A longer backlog is worth more than the memory of its topic. */
   private static final int MAX_MESSAGES = 64;
 
@@ -65,22 +70,30 @@ public record UnreadQos0(Partition partition, Collection<Subscription> readers) 
   }
 
   private boolean mayDrop(Subscription reader) {
-    Cursor cursor = reader.cursors.of(partition);
-    return cursor != null
-        && reader.durable()
-        && !reader.hasConsumers()
-        && !cursor.holdsPublishersBack()
-        && hasOnlyQos0Unread(cursor)
-        && (!cursor.isAwake() || cursor.taken().count() == 0);
-  }
-
-  private boolean hasOnlyQos0Unread(Cursor cursor) {
-    Chunk chunk = cursor.chunk;
-    long end = partition.visible();
-    if (chunk == null || cursor.position >= end || end - cursor.position > MAX_MESSAGES) {
+    if (reader.hasConsumers() ? !stalled.test(reader) : !reader.durable()) {
       return false;
     }
-    for (var ahead = new ChunkWalker(chunk, cursor.position); ahead.before(end); ahead.offset++) {
+    Cursor cursor = reader.cursors.of(partition);
+    if (cursor != null) {
+      return !cursor.holdsPublishersBack()
+          && hasOnlyQos0From(cursor.chunk, cursor.position)
+          && (!cursor.isAwake() || cursor.taken().count() == 0);
+    }
+    TailMemberships.Pair pair = reader.pair(partition);
+    if (pair == null || !pair.member().memberships.window.of(pair.id()).isEmpty()) {
+      return false;
+    }
+    long position = pair.position();
+    TailEntry first = pair.member().firstUnread(pair.source());
+    return first != null && hasOnlyQos0From(first.chunk, position);
+  }
+
+  private boolean hasOnlyQos0From(@Nullable Chunk chunk, long position) {
+    long end = partition.visible();
+    if (chunk == null || position >= end || end - position > MAX_MESSAGES) {
+      return false;
+    }
+    for (var ahead = new ChunkWalker(chunk, position); ahead.before(end); ahead.offset++) {
       Message message = ahead.message();
       if (message != null && !partition.droppable(message)) {
         return false;

@@ -1,5 +1,9 @@
 package io.blipmq.core.registry;
 
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
+import java.util.HashMap;
+import java.util.Map;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.UnreadQos0;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -13,30 +17,57 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Finds the idle topics that only absent readers' QoS 0 messages keep, and that may give way to a
- * new topic. Requires the registry lock.
- *
- * @param expendable whether a topic may be deleted once it has no unread message
+ * Finds the idle topics that only the QoS 0 messages of absent or stalled readers keep, and that
+ * may give way to a new topic. Make one for each search. Requires the registry lock.
  */
-record Qos0Backlogs(Registry registry, Predicate<BrokerTopic> expendable) {
+final class Qos0Backlogs {
+  /** A reader is stalled if it lags by a message for so many bytes of state, or by a minimum. */
+  private static final int STATE_PER_STALLED_MESSAGE = 32 << 10;
+
+  private static final int MIN_STALLED_MESSAGES = 256;
+
   /** Topics are a crowd if there is one for so many bytes of state, of which they take a third. */
   private static final int STATE_PER_CROWDING_TOPIC = 4_096;
 
+  private final Registry registry;
+  private final Predicate<BrokerTopic> expendable;
+  private final long limitBytes;
+
+  /** The first verdict on a reader holds, although the search shortens its lag. */
+  private final Map<Subscription, Boolean> stalled = new HashMap<>();
+
+  /** {@code expendable} says whether a topic may be deleted once it has no unread message. */
+  Qos0Backlogs(Registry registry, Predicate<BrokerTopic> expendable) {
+    this.registry = registry;
+    this.expendable = expendable;
+    this.limitBytes = registry.services().budget().state().limitBytes();
+  }
+
   /**
-   * Returns such topics, the longest idle first. Unless they are a crowd, only the readers of the
-   * new topic lose messages.
+   * Returns such topics, the longest idle first. Readers other than those of the new topic lose
+   * messages only afterward, and only if the topics are a crowd.
    */
   List<Watched> givingWay(Collection<Watched> topics, String newTopic) {
-    List<Watched> kept = topics.stream().filter(this::isKeptByUnreadQos0).toList();
-    long limitBytes = registry.services().budget().state().limitBytes();
+    List<Watched> kept =
+        topics.stream()
+            .filter(this::isKeptByUnreadQos0)
+            .sorted(
+                Comparator.<Watched>comparingLong(one -> one.sinceMillis)
+                    .thenComparingLong(one -> one.topic.serial()))
+            .toList();
     boolean crowd = kept.size() >= limitBytes / STATE_PER_CROWDING_TOPIC;
     Set<Subscription> readers = registry.subscriptions().reading(newTopic);
-    return kept.stream()
-        .filter(one -> crowd || of(one.topic).waitOnlyFor(readers))
-        .sorted(
-            Comparator.<Watched>comparingLong(one -> one.sinceMillis)
-                .thenComparingLong(one -> one.topic.serial()))
+    Map<Boolean, List<Watched>> own =
+        kept.stream().collect(Collectors.partitioningBy(one -> of(one.topic).waitOnlyFor(readers)));
+    return Stream.of(true, false)
+        .filter(isOwn -> isOwn || crowd)
+        .flatMap(isOwn -> own.getOrDefault(isOwn, List.of()).stream())
         .toList();
+  }
+
+  private boolean isStalled(Subscription reader) {
+    long most = Math.max(MIN_STALLED_MESSAGES, limitBytes / STATE_PER_STALLED_MESSAGE);
+    return stalled.computeIfAbsent(reader, one -> one.lag() > most);
   }
 
   private boolean isKeptByUnreadQos0(Watched one) {
@@ -55,6 +86,6 @@ record Qos0Backlogs(Registry registry, Predicate<BrokerTopic> expendable) {
 
   UnreadQos0 of(BrokerTopic topic) {
     return new UnreadQos0(
-        topic.partitions().getFirst(), registry.subscriptions().reading(topic.name()));
+        topic.partitions().getFirst(), registry.subscriptions().reading(topic.name()), this::isStalled);
   }
 }

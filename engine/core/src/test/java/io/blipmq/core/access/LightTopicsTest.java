@@ -102,6 +102,24 @@ final class LightTopicsTest implements PublishBatcher.Owner {
   }
 
   @Test
+  void aStalledSubscriberLosesItsOldestMessagesAndKeepsNoTopicFromOthers() {
+    Page stalled = page("d/#");
+    Page prompt = page("d/#");
+    int topics = 12_000;
+
+    for (int from = 0; from < topics; from += 100) {
+      List<String> sent = numbers(from, from + 100);
+      sent.forEach(number -> send("d/" + number, number));
+      assertThat(prompt.read()).isEqualTo(sent);
+      engine.advance(Duration.ofMillis(10));
+    }
+
+    List<String> late = stalled.read();
+    assertThat(late).anyMatch(event -> event.startsWith("GAP"));
+    assertThat(late).endsWith(numbers(topics - 1_000, topics).toArray(String[]::new));
+  }
+
+  @Test
   void aNewTopicWritesNothingAndReachesThePatternsInOrder() {
     Page all = page("d/#");
     Page others = page("+/+");

@@ -1,5 +1,6 @@
 package io.blipmq.core.registry;
 
+import io.blipmq.api.OverflowPolicy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
@@ -255,13 +256,13 @@ class FullBrokerTest {
   @Test
   void noQos0MessageIsDroppedForATopicThatWouldStayAnyway() {
     forgetSession();
-    engine.setReader("connected", "reply/#");
+    engine.reader("reply/#", SubscribeOptions.group("connected").withOverflow(OverflowPolicy.FAIL));
 
     int accepted = fill(i -> reply(QoS.AT_MOST_ONCE));
 
     assertThat(dropped()).isZero();
     assertThat(engine.broker.lag("", "tool")).isEqualTo(accepted);
-    assertThat(engine.broker.lag("", "connected")).isEqualTo(accepted);
+    assertThat(engine.broker.lag("reply/#", "connected")).isEqualTo(accepted);
   }
 
   @Test
