@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param unwritten the results of jobs that wait for room in the log
  * @param reclaimer frees memory when the budget is short
  * @param historyBudget divides the memory for history
- * @param historyRing holds the small messages of many busy topics
+ * @param historyRing holds the messages of many busy topics
  * @param logRoom lets publishers wait while the log frees space
  */
 public record EngineServices(

@@ -108,7 +108,7 @@ public final class TailBudget {
 
   public boolean isCrowded() {
     MemoryBudget memory = services.budget();
-    return hasTooManyPairs() || !memory.fitsMargin(memory.bytes(Share.STATE_MARGIN));
+    return hasTooManyPairs() || !memory.fitsMargin(memory.bytes(Share.MARGIN_LEFT_FOR_TAILS));
   }
 
   /** Returns whether memory is so full that each of many windows may hold only one delivery. */
@@ -229,7 +229,7 @@ public final class TailBudget {
    */
   public boolean canAffordWindows() {
     long room = services.budget().bytesUntilShort();
-    return room >= 0 && expectedBytes.get() <= room + services.budget().bytes(Share.TAIL_WINDOWS);
+    return room >= 0 && expectedBytes.get() <= room + services.budget().bytes(Share.TAIL_WINDOW_CURSORS);
   }
 
   public boolean areWindowsFull() {

@@ -61,7 +61,7 @@ public final class MemoryBudget {
 
   /** Raises the limit, if necessary, to leave room above this much recovered state. */
   void leaveRoomAbove(long stateBytes) {
-    limit = Math.max(configuredLimit, stateBytes + bytes(Share.STATE_MARGIN));
+    limit = Math.max(configuredLimit, stateBytes + bytes(Share.MESSAGES_ABOVE_RECOVERED_STATE));
     relieveAbove(0);
   }
 

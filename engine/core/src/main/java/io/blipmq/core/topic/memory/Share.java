@@ -13,11 +13,11 @@ public enum Share {
   NEARLY_FULL(7, 8),
   /** Memory gives way in steps of this size. */
   RECLAIMED_AT_ONCE(1, 32),
-  /** Kept from whatever has filled the memory. */
+  /** The room that stays for others when one use has filled the memory. */
   RESERVE(1, 64),
   /** By how much state may exceed the limit when messages have filled it. */
   STATE_MARGIN(1, 8),
-  /** Likewise, for consumers and their unsettled messages. */
+  /** By how much consumers and their unsettled messages may exceed it. */
   CONSUMER_MARGIN(1, 4),
 
   // ---- state
@@ -28,7 +28,7 @@ public enum Share {
   STATE_WITH_RETAINED(7, 8),
   /** With less than this left for state, idle topics are deleted early. */
   STATE_LEFT_WHEN_SHORT(1, 16),
-  /** With less than this left, deleting them has not kept up. */
+  /** With less than this left for state, deleting idle topics has not kept up. */
   STATE_LEFT_WHEN_SCARCE(3, 64),
   /** The tails make cursors freely while this much is left. */
   STATE_LEFT_WHEN_AMPLE(1, 8),
@@ -36,7 +36,9 @@ public enum Share {
   STATE_OVERDRAFT(1, 16),
   /** The room for subscriptions above recovered state that exceeds its share. */
   ABOVE_RECOVERED_STATE(1, 32),
-  /** The state of passive readers that keeps no message out. */
+  /** The room for messages above such state. */
+ MESSAGES_ABOVE_RECOVERED_STATE(1, 8),
+/** The state of passive readers that keeps no message out. */
   BORROWED_STATE(1, 16),
   /** With more state than this, slow partitions get smaller chunks. */
   CROWDED_STATE(1, 16),
@@ -57,7 +59,9 @@ public enum Share {
   SHARED_PAGES(1, 16),
   /** The payloads that a cursor keeps of messages that wait. */
   WAITING_PAYLOADS(1, 32),
-  /** The payloads of delayed messages that are soon due. */
+  /** Those payloads, while memory is short. */
+ WAITING_PAYLOADS_WHEN_SHORT(1, 1_024),
+/** The payloads of delayed messages that are soon due. */
   DELAYED_PAYLOADS(1, 16),
   /** Delayed messages that are due, and that the journal has yet to confirm. */
   RELEASED_PAYLOADS(1, 32),
@@ -72,9 +76,13 @@ public enum Share {
   TAIL_TURNS(1, 16),
   /** The unsettled deliveries that have no cursor. */
   TAIL_WINDOWS(1, 16),
+  /** By how much their cursors could make memory short, before they are rationed. */
+  TAIL_WINDOW_CURSORS(1, 16),
+  /** Cursors are rationed once less than this is left of the consumers' margin. */
+  MARGIN_LEFT_FOR_TAILS(1, 8),
   /** The unread light messages of one tail. */
   LIGHT_MESSAGES(1, 64),
-  /** Those of all tails. */
+  /** The unread light messages of all tails. */
   ALL_LIGHT_MESSAGES(1, 16),
 
   // ---- notes and indexes
