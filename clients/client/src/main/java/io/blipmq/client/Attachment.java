@@ -85,8 +85,8 @@ final class Attachment {
   /** Whether new deliveries wait in the inbox until the current read from the socket ends. */
   private boolean heldForRead;
 
-  /** The cursors whose revocations since the last delivery have left a hole in the inbox. */
-  private final Set<Integer> holesInInbox = new HashSet<>();
+  /** Whether a revocation since the last delivery has left a hole among the prefetched ones. */
+  private boolean holeInInbox;
 
   private volatile boolean attached;
   private boolean ended;
@@ -162,8 +162,7 @@ final class Attachment {
             carries ? Optional.of(running) : Optional.empty(),
             carries ? WorkerName.VALUE : "",
             carries,
-            Optional.ofNullable(resumption).map(Resumption::bookmark),
-            true),
+            Optional.ofNullable(resumption).map(Resumption::bookmark), true, resumption != null),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -249,8 +248,8 @@ final class Attachment {
     } else if (cursor.topic().isEmpty()) {
       CursorState gone = unacked.cursorGone(cursor.cursor());
       if (resumption != null && gone != null) {
-        resumption.gone(gone);
-        if (holesInInbox.remove(gone.cursor())) {
+        resumption.gone(gone, cursor.topicContinues());
+ if (holeInInbox && !cursor.topicContinues()) {
           // The broker's own notice follows the prefetched messages, which are later than the loss.
           inbox.bufferGapFirst(Gap.possible("topic " + gone.topic() + " was deleted"));
           inbox.signal();
@@ -275,9 +274,7 @@ final class Attachment {
     if (creditLeft < 0) {
       return false;
     }
-    if (!holesInInbox.isEmpty()) {
-      holesInInbox.clear();
-    }
+    holeInInbox = false;
     unacked.delivered(cursorState, deliveries);
     for (Delivery one : deliveries) {
       bytes.arrived(one.size());
@@ -470,9 +467,7 @@ final class Attachment {
       // The next frame may say that the topic was deleted.
       holdForRead();
     }
-    if (inbox.revoked(ranges) && resumption != null) {
-      ranges.forEach(range -> holesInInbox.add(range.cursor().cursor()));
-    }
+    holeInInbox |= inbox.revoked(ranges);
     ranges.forEach(range -> unacked.revoked(range.cursor(), range.from(), range.to()));
     flush();
     return true;

@@ -72,6 +72,10 @@ final class CursorState {
     return offsets.add(offset);
   }
 
+  boolean hasHadQos1() {
+    return highestDelivered >= 0;
+  }
+
   /** Removes an offset; returns false if it was not in flight. */
   boolean remove(long offset) {
     if (!attempts.isEmpty()) {

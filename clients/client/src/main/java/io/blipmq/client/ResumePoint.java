@@ -54,7 +54,7 @@ final class ResumePoint {
     long maxCreatedMillis = Long.MIN_VALUE;
 
     /** Whether its cursor has ended since the last delivery. */
-    boolean ended;
+    boolean paused;
 
     Partition(Name name) {
       this.name = name;
@@ -165,8 +165,8 @@ final class ResumePoint {
   List<Delivery> received(List<Delivery> deliveries, List<Delivery> finished) {
     Delivery first = deliveries.getFirst();
     Partition partition = find(first);
-    if (partition != null && partition.ended && first.offset() < partition.next) {
-      // Another topic has taken the name.
+    if (partition != null && partition.paused && first.offset() < partition.next) {
+      // The topic was deleted while it had no cursor, and another has taken its name.
       drop(partition);
       partition = null;
     }
@@ -174,7 +174,7 @@ final class ResumePoint {
       partition = new Partition(new Name(first.topic(), first.partition()));
       partitions.put(partition.name, partition);
     }
-    partition.ended = false;
+    partition.paused = false;
     boolean filters = partition.next < partition.repeatsBelow;
     List<Delivery> fresh = filters ? new ArrayList<>() : deliveries;
     for (Delivery delivery : deliveries) {
@@ -284,22 +284,25 @@ final class ResumePoint {
   }
 
   /**
-   * Notes that a cursor has ended, because its topic rests, is light or has been deleted. The
-   * broker does not say which, and a remaining topic's messages can come again until the safe
-   * bookmark passes them.
+   * Notes that a cursor has ended because its topic rests or is light. Its messages can come again
+   * until the safe bookmark has passed them.
    */
+  void paused(String topic, int number) {
+    Partition partition = partitions.get(new Name(topic, number));
+    if (partitions.size() > MAX_PARTITIONS) {
+      gone(topic, number);
+    } else if (partition != null) {
+      finish(partition, 0, partition.next);
+      partition.paused = true;
+    }
+  }
+
+  /** Forgets a partition whose topic has been deleted. */
   void gone(String topic, int number) {
     Partition partition = partitions.get(new Name(topic, number));
-    if (partition == null) {
-      return;
-    }
-    // A topic does not rest before it has been read.
-    if (partition.next < partition.repeatsBelow || partitions.size() > MAX_PARTITIONS) {
+    if (partition != null) {
       drop(partition);
       open.remove(partition);
-    } else {
-      finish(partition, 0, Long.MAX_VALUE);
-      partition.ended = true;
     }
   }
 

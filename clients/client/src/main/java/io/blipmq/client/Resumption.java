@@ -231,9 +231,13 @@ final class Resumption {
     positionCount = Math.max(positionCount, ++cursorCount);
   }
 
-  synchronized void gone(CursorState cursor) {
+  synchronized void gone(CursorState cursor, boolean topicContinues) {
     cursorCount--;
-    point.gone(cursor.topic(), cursor.partition());
+    if (topicContinues) {
+      point.paused(cursor.topic(), cursor.partition());
+    } else {
+      point.gone(cursor.topic(), cursor.partition());
+    }
   }
 
   /** Handles a lost connection; returns how much credit the inbox's remaining deliveries hold. */

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.FsyncPolicy;
@@ -108,6 +109,10 @@ final class LoopbackBroker implements AutoCloseable {
 
   boolean isLight(String topic) {
     return broker.findEntry(topic).orElseThrow() instanceof LightEntry;
+  }
+
+  boolean isResting(String topic) {
+    return broker.findEntry(topic).orElseThrow() instanceof TopicRow;
   }
 
   int port() {

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -144,6 +145,32 @@ final class ResumeIT {
 
     assertThat(woken.offset()).isEqualTo(1);
     assertThat(String.join(" ", seen)).isEqualTo("slow t/a t/a t/b t/1 t/a t/c woken woken end");
+  }
+
+  @Test
+  void getsNoAcknowledgedMessageAgainAfterItsTopicHasRested() throws Exception {
+    restart(() -> LoopbackBroker.journaled(folder));
+    proxy.target(broker.port());
+    IntStream.range(0, 2_100)
+        .mapToObj(i -> direct.topic("crowd/" + i).publishAsync(Message.of("old")))
+        .toList()
+        .forEach(CompletableFuture::join);
+    Consumer consumer = client.subscribe("t/#", told);
+    publish("t/slow", "slow");
+    Delivery slow = take(consumer);
+    int topics = 0;
+    do {
+      publish("t/" + topics++, "done");
+      consumer.settle(new Settlement.Accept(List.of(consumer.receive(LONG).orElseThrow()))).join();
+    } while (!broker.isResting("t/0"));
+    publish("t/0", "woken");
+    finishThrough(consumer, "woken");
+
+    outage(() -> consumer.ack(slow));
+    publish("t/0", "end");
+    finishThrough(consumer, "end");
+
+    assertThat(seen).containsExactly("slow", "woken", "end");
   }
 
   @ParameterizedTest

@@ -252,21 +252,21 @@ final class ResumePointTest {
     receive(at("slow", 0, 0));
     receive(at(0));
     point.finish(at(0));
-    point.gone("t", 0);
+    point.paused("t", 0);
     receive(at(1));
     point.finish(at(1));
-    point.gone("t", 0);
+    point.paused("t", 0);
     reconnect();
 
     assertThat(receive(at(0), at(1), at(2))).containsExactly(2L);
   }
 
   @Test
-  void aTopicThatReplacesADeletedOneHoldsTheBookmarkWithItsOwnOffsets() {
+  void aTopicThatReplacesARestingOneHoldsTheBookmarkWithItsOwnOffsets() {
     point.mark("start");
     receive(at("slow", 0, 0));
     receive(at(0), at(1));
-    point.gone("t", 0);
+    point.paused("t", 0);
     assertThat(receive(at(0))).containsExactly(0L);
     point.mark("a");
     point.finish(at("slow", 0, 0));
@@ -293,17 +293,28 @@ final class ResumePointTest {
   }
 
   @Test
-  void remembersOnlySoManyEndedTopicsWhileADeliveryStaysUnfinished() {
+  void remembersOnlySoManyRestingTopicsWhileADeliveryStaysUnfinished() {
     point.mark("start");
     receive(at("slow", 0, 0));
     for (int i = 1; i <= ResumePoint.MAX_PARTITIONS; i++) {
       point.finish(at("t" + i, 0, receive(at("t" + i, 0, 0)).getFirst()));
-      point.gone("t" + i, 0);
+      point.paused("t" + i, 0);
     }
     reconnect();
 
     assertThat(receive(at("t" + (ResumePoint.MAX_PARTITIONS - 1), 0, 0))).isEmpty();
     assertThat(receive(at("t" + ResumePoint.MAX_PARTITIONS, 0, 0))).containsExactly(0L);
+  }
+
+  @Test
+  void aDeletedTopicsMessagesAreNewIfTheyAreImportedDuringAnOutage() {
+    point.mark("start");
+    receive(at("slow", 0, 0));
+    receive(at(0), at(1));
+    point.gone("t", 0);
+    reconnect();
+
+    assertThat(receive(at(0), at(1))).containsExactly(0L, 1L);
   }
 
   @Test

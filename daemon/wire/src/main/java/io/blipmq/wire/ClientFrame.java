@@ -40,6 +40,7 @@ public sealed interface ClientFrame {
    * @param bookmark present if the client understands {@link ServerFrame.Notice}: the bookmark to
    *     resume from, which replaces the start position, or an empty string
    * @param hearsAges whether the client wants the age of each message that has a TTL
+   * @param readsLight whether the client takes cursors that last for one frame
    */
   record Subscribe(
       String pattern,
@@ -52,7 +53,7 @@ public sealed interface ClientFrame {
       String worker,
       boolean hearsCancels,
       Optional<String> bookmark,
-      boolean hearsAges)
+      boolean hearsAges, boolean readsLight)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -72,9 +73,7 @@ public sealed interface ClientFrame {
           Optional.empty(),
           "",
           false,
-          Optional.empty(),
-          false);
-    }
+          Optional.empty(), false, false); }
 
     /** Creates the frame for a client that sends no PROGRESS. */
     public Subscribe(

@@ -138,7 +138,8 @@ public final class ClientFrameEncoder {
     tags = frame.worker().isEmpty() ? tags : tags.with(TagNames.WORKER, frame.worker());
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
     tags = frame.hearsAges() ? tags.with(TagNames.AGES, "") : tags;
-    tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
+    tags = frame.readsLight() ? tags.with(TagNames.LIGHT, "") : tags;
+ tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
     tags = options.hasRetained() ? tags.with(TagNames.RETAINED, "") : tags;
     tags = options.hasRemovals() ? tags.with(TagNames.REMOVALS, "") : tags;
     tags = options.hasPublicationOrder() ? tags.with(TagNames.PUBLICATION_ORDER, "") : tags;

@@ -108,6 +108,16 @@ public sealed interface ServerFrame
       return new Cursor(subscription, 0, 0, "");
     }
 
+    /** Returns the frame that ends a cursor. A topic that continues may get another. */
+    public static Cursor gone(int subscription, int cursor, boolean topicContinues) {
+      return new Cursor(subscription, cursor, topicContinues ? 1 : 0, "");
+    }
+
+    /** Returns whether the topic of a cursor that is gone still exists. */
+    public boolean topicContinues() {
+      return partition == 1;
+    }
+
     /** Returns whether this is the marker of a seek, which voids all earlier deliveries. */
     public boolean isMoved() {
       return cursor == 0;

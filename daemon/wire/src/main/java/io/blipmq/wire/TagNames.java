@@ -12,6 +12,7 @@ final class TagNames {
   static final String WORKER = "worker";
   static final String CANCELS = "cancels";
   static final String AGES = "ages";
+  static final String LIGHT = "light";
   static final String BOOKMARK = "bookmark";
   static final String RETAINED = Tags.REQUIRED + "retained";
   static final String REMOVALS = Tags.REQUIRED + "removals";

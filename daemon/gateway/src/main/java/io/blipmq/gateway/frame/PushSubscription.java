@@ -152,12 +152,12 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   public void gone(Cursor cursor) {
     if (announced.remove(cursor.id())) {
       tellRevoked();
-      writeGone(cursor.id());
+      writeGone(cursor.id(), cursor.topicContinues());
     }
   }
 
-  private void writeGone(int cursor) {
-    ServerFrameEncoder.encode(outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor, 0, ""));
+  private void writeGone(int cursor, boolean topicContinues) {
+ ServerFrameEncoder.encode(outbound.buffer(), 0, ServerFrame.Cursor.gone(id, cursor, topicContinues));
   }
 
   /** Tells the client immediately which deliveries were revoked. */
@@ -241,7 +241,7 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
       DeliverEncoder.end(out, frameStart, frameCount);
     }
     if (lightTopic != null) {
-      writeGone(cursorId);
+      writeGone(cursorId, true);
       lightTopic = null;
     }
     cursorId = NO_CURSOR;

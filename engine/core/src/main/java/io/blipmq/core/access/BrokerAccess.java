@@ -120,6 +120,16 @@ public final class BrokerAccess {
     return subscriber;
   }
 
+  /** Like {@link #follow}, for a client that keeps a state for each cursor id. */
+  public Subscriber followByCursors(
+      List<String> patterns, SubscribeOptions options, Optional<String> after, Runnable ready) {
+    return registry.locked(() -> {
+      Subscriber subscriber = follow(patterns, options, after, ready);
+      registry.needCursorIds(subscriber.consumer().subscription());
+      return subscriber;
+    });
+  }
+
   /** Like {@link #follow}, for a subscriber that cannot be cut off, and so has no bookmarks. */
   public Subscriber followLocally(String pattern, SubscribeOptions options, Runnable ready) {
     var request = new Subscriber.Request(List.of(pattern), options, Optional.empty(), false);

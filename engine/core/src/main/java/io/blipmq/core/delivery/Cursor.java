@@ -684,6 +684,11 @@ public final class Cursor extends PartitionReader
     subscription.journal().recordDeferred(this);
   }
 
+  /** Returns whether it has ended only because its topic rests or is light. */
+  public boolean topicContinues() {
+    return returned || brokerTopic().continues();
+  }
+
   @Override
   protected void topicDeleted() {
     subscription.topicDeleted(this);

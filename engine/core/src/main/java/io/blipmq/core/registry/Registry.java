@@ -396,6 +396,11 @@ public final class Registry {
     }
   }
 
+  /** Keeps the topics of a subscription awake, so that each has a cursor id. Under the lock. */
+  public void needCursorIds(Subscription subscription) {
+    subscriptions.tails().needIds(subscription);
+  }
+
   /**
    * Creates the topic for a group. An unnamed subscription waits for the topic instead, so a
    * misspelt name leaves nothing behind.

@@ -57,6 +57,8 @@ final class TailRegistry {
   private final Map<Subscription, List<Shared>> joined = new HashMap<>();
   private final FilterShapes shapes = new FilterShapes();
 
+  private final Set<Subscription> needingIds = new HashSet<>(0);
+  private long idsVersion;
   private int nextId = DeliverySource.FIRST_SHARED_ID;
 
   /** The cursor ids that were in use when the numbers last began again. */
@@ -67,6 +69,9 @@ final class TailRegistry {
     final Tail tail;
     final Set<Subscription> members = new LinkedHashSet<>(2);
     final Set<BrokerTopic> unindexed = new LinkedHashSet<>(0);
+
+    /** The members that take no light messages. */
+    final Set<Subscription> needingIds = new HashSet<>(0);
 
     final List<Tail> alone;
 
@@ -150,7 +155,9 @@ final class TailRegistry {
     Tail.Key key = key(subscription, filter);
     Shared shared = find(key).orElseGet(() -> open(key));
     shared.members.add(subscription);
-
+    if (needingIds.contains(subscription)) {
+      shared.needingIds.add(subscription);
+    }
     joined.computeIfAbsent(subscription, ignored -> new ArrayList<>(1)).add(shared);
     filters.share(subscription, filter);
     TailMemberships.join(
@@ -193,14 +200,14 @@ final class TailRegistry {
 
   /** Ends all memberships of a subscription, whose consumer must have been detached. */
   void forget(Subscription subscription) {
-
+    needingIds.remove(subscription);
     List.copyOf(of(subscription)).forEach(shared -> leave(subscription, shared));
   }
 
   private Set<BrokerTopic> leave(Subscription subscription, Shared shared) {
     remove(joined, subscription, shared);
     shared.members.remove(subscription);
-
+    shared.needingIds.remove(subscription);
     Set<BrokerTopic> withCursors = TailMemberships.leave(subscription, shared.tail);
     if (shared.members.isEmpty()) {
       remove(byPattern, shared.pattern(), shared);
@@ -218,11 +225,18 @@ final class TailRegistry {
     }
   }
 
+  /** Notes that a subscription needs a cursor id for each topic, so none of them can be light. */
+  void needIds(Subscription subscription) {
+    needingIds.add(subscription);
+    of(subscription).forEach(shared -> shared.needingIds.add(subscription));
+    idsVersion++;
+  }
+
   // ---- topics
 
   /** Returns a number that changes whenever {@link #lightReaders} may. */
   long version() {
-    return filters.version();
+    return filters.version() + idsVersion;
   }
 
   /**
@@ -235,7 +249,9 @@ final class TailRegistry {
         return null;
       }
       for (Shared shared : byPattern.getOrDefault(filter, List.of())) {
-
+        if (!shared.needingIds.isEmpty()) {
+          return null;
+        }
         found =
             found.isEmpty()
                 ? shared.alone
