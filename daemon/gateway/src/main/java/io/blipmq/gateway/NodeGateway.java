@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,7 @@ public final class NodeGateway implements AutoCloseable {
    * @param tls this node's certificate, and the authority for nodes; empty if there is none
    * @param nodes where clients reach each node, by its name
    * @param secret what nodes without an authority prove to each other; empty if there is none
+   * @param elected whether this node is the leader, even if its broker has not started yet
    */
   public record Cluster(
       String node,
@@ -72,7 +74,8 @@ public final class NodeGateway implements AutoCloseable {
       Duration hold,
       Optional<TlsConfig> tls,
       Supplier<Map<String, String>> nodes,
-      Optional<NodeSecret> secret) {
+      Optional<NodeSecret> secret,
+      BooleanSupplier elected) {
     /** Describes a cluster whose other nodes are not known. */
     public Cluster(
         String node,
@@ -80,7 +83,7 @@ public final class NodeGateway implements AutoCloseable {
         Supplier<Optional<String>> leaderNode,
         Duration hold,
         Optional<TlsConfig> tls) {
-      this(node, leader, leaderNode, hold, tls, Map::of, Optional.empty());
+      this(node, leader, leaderNode, hold, tls, Map::of, Optional.empty(), () -> false);
     }
   }
 
@@ -111,7 +114,7 @@ public final class NodeGateway implements AutoCloseable {
     NodeTls files = NodeTls.open(config, cluster.tls());
     NodeTls tls = cluster.secret().map(files::with).orElse(files);
     var sentinel = new Sentinel(config.redis().masterName(), cluster.leader(), cluster.nodes());
-    Protocols protocols = Protocols.elsewhere(config.http(), own, sentinel);
+    Protocols protocols = Protocols.elsewhere(config.http(), own, sentinel, cluster.elected());
     Supplier<Broker> none =
         () -> {
           throw new IllegalStateException("only the leader runs a broker");

@@ -19,6 +19,7 @@ import io.blipmq.gateway.redis.RedisProtocol;
 import io.blipmq.gateway.redis.Sentinel;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -95,10 +96,12 @@ final class Protocols {
    *
    * @param own the routes that the node answers itself
    * @param sentinel knows the leader's client address
+   * @param elected whether this node has become the leader
    */
-  static Protocols elsewhere(HttpConfig http, List<Route> own, Sentinel sentinel) {
+  static Protocols elsewhere(
+      HttpConfig http, List<Route> own, Sentinel sentinel, BooleanSupplier elected) {
     Supplier<Optional<String>> leader = sentinel.leader();
-    Routes routes = new Routes(own, new LeaderRedirect(leader));
+    Routes routes = new Routes(own, new LeaderRedirect(leader, elected));
     return new Protocols(
         all(http, MqttConfig.defaults(), List.of()).all.stream()
             .<Protocol>map(protocol ->

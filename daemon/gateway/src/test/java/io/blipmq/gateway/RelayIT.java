@@ -328,6 +328,37 @@ final class RelayIT {
     assertThat(ask(socket(port), "\020\015\0\4MQTT\4\2\0\0\0\1a")).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anElectedNodeWhoseBrokerIsStartingDoesNotRedirectToItself(boolean relay) throws Exception {
+    RunningNode node =
+        open(
+            new RunningNode(
+                "n1",
+                config -> config.withRelay(relay),
+                Authenticator.OPEN,
+                Optional.empty(),
+                Duration.ofMillis(50)));
+    node.follow(node);
+
+    HttpPeer.Answer answer = open(new HttpPeer(node.port())).get("/api/v1/events?topics=t");
+
+    assertThat(answer.expect(503).headers().firstValue("retry-after")).hasValue("1");
+  }
+
+  @Test
+  void aConnectionFromBeforeAnElectionEndsSoThatTheNextOneReachesTheBroker() throws Exception {
+    RunningNode node =
+        node("n2", config -> config.withRelay(false), Optional.empty()).follow(node("n1"));
+    HttpPeer http = open(new HttpPeer(node.port()));
+    http.get("/api/v1/topics").expect(307);
+
+    node.lead();
+
+    http.get("/api/v1/topics").expect(503);
+    http.get("/api/v1/topics").expect(200);
+  }
+
   @Test
   void clientsAreRedirectedToALeaderThatCannotRelay() throws Exception {
     ServerSocket older = open(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));

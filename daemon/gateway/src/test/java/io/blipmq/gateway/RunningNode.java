@@ -17,6 +17,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -81,7 +82,14 @@ final class RunningNode implements AutoCloseable {
               keys,
               List.of(own),
               new NodeGateway.Cluster(
-                  name, () -> leader.map(known -> "leader:7878"), () -> leader, hold, tls));
+                  name,
+                  () -> leader.map(known -> "leader:7878"),
+                  () -> leader,
+                  hold,
+                  tls,
+                  Map::of,
+                  Optional.empty(),
+                  () -> leader.equals(Optional.of("127.0.0.1:" + nodePort()))));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -27,7 +27,8 @@ final class SentinelIT {
             Duration.ofMinutes(1),
             Optional.empty(),
             () -> NODES,
-            Optional.empty());
+            Optional.empty(),
+            () -> false);
     return NodeGateway.open(
         GatewayConfig.on(RunningNode.ANY).withEventLoops(1).withRelay(relay),
         Authenticator.OPEN,

@@ -88,7 +88,8 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
               NodeGateway.HOLD,
               tls,
               this::clientAddresses,
-              secret()));
+              secret(),
+              this::isElected));
     } catch (IOException | IllegalArgumentException e) {
       throw StartFailedException.cannotOpen(server.gateway(), e);
     }
@@ -235,6 +236,11 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
   private Optional<String> leaderAddress() {
     ClusterNode current = node;
     return current == null ? Optional.empty() : current.leaderAddress();
+  }
+
+  private boolean isElected() {
+    ClusterNode current = node;
+    return current != null && current.standing().leader().equals(Optional.of(config.node()));
   }
 
   private Map<String, String> clientAddresses() {

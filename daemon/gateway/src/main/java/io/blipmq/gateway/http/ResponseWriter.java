@@ -120,6 +120,7 @@ final class ResponseWriter {
 
   private void finish(HttpResponse response) {
     last |= httpContext.services().goingDown().get();
+    last |= !HttpUtil.isKeepAlive(response);
     if (!response.headers().contains(HttpHeaderNames.CACHE_CONTROL)) {
       response.headers().set(HttpHeaderNames.CACHE_CONTROL, HttpHeaderValues.NO_STORE);
     }
