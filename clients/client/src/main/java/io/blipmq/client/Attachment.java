@@ -11,10 +11,8 @@ import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -162,7 +160,9 @@ final class Attachment {
             carries ? Optional.of(running) : Optional.empty(),
             carries ? WorkerName.VALUE : "",
             carries,
-            Optional.ofNullable(resumption).map(Resumption::bookmark), true, resumption != null),
+            Optional.ofNullable(resumption).map(Resumption::bookmark),
+            true,
+            resumption != null),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -249,7 +249,7 @@ final class Attachment {
       CursorState gone = unacked.cursorGone(cursor.cursor());
       if (resumption != null && gone != null) {
         resumption.gone(gone, cursor.topicContinues());
- if (holeInInbox && !cursor.topicContinues()) {
+        if (holeInInbox && !cursor.topicContinues()) {
           // The broker's own notice follows the prefetched messages, which are later than the loss.
           inbox.bufferGapFirst(Gap.possible("topic " + gone.topic() + " was deleted"));
           inbox.signal();

@@ -105,7 +105,11 @@ final class UnackedDeliveries {
     if (gone != null) {
       byName.remove(new Name(gone.topic(), gone.partition()), gone);
       lastUsed = null;
- if (gone.hasHadQos1()) { reused.cursorEnded(); } } return gone;
+      if (gone.hasHadQos1()) {
+        reused.cursorEnded();
+      }
+    }
+    return gone;
   }
 
   /** Returns the state of a cursor, or null if the broker has not announced it. Event loop. */

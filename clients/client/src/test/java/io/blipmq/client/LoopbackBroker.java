@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.core.topic.TopicRow;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.FsyncPolicy;
@@ -9,6 +8,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.LightEntry;
+import io.blipmq.core.topic.TopicRow;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.TlsConfig;

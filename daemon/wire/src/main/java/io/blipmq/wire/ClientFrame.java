@@ -53,7 +53,8 @@ public sealed interface ClientFrame {
       String worker,
       boolean hearsCancels,
       Optional<String> bookmark,
-      boolean hearsAges, boolean readsLight)
+      boolean hearsAges,
+      boolean readsLight)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -73,7 +74,10 @@ public sealed interface ClientFrame {
           Optional.empty(),
           "",
           false,
-          Optional.empty(), false, false); }
+          Optional.empty(),
+          false,
+          false);
+    }
 
     /** Creates the frame for a client that sends no PROGRESS. */
     public Subscribe(

@@ -135,7 +135,8 @@ public final class ClientFrameDecoder {
         tags.text(TagNames.WORKER).orElse(""),
         tags.bytes(TagNames.CANCELS).isPresent(),
         bookmark,
-        tags.bytes(TagNames.AGES).isPresent(), tags.bytes(TagNames.LIGHT).isPresent());
+        tags.bytes(TagNames.AGES).isPresent(),
+        tags.bytes(TagNames.LIGHT).isPresent());
   }
 
   private static List<ClientFrame.Running> running(byte[] bytes) {

@@ -139,7 +139,7 @@ public final class ClientFrameEncoder {
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
     tags = frame.hearsAges() ? tags.with(TagNames.AGES, "") : tags;
     tags = frame.readsLight() ? tags.with(TagNames.LIGHT, "") : tags;
- tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
+    tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
     tags = options.hasRetained() ? tags.with(TagNames.RETAINED, "") : tags;
     tags = options.hasRemovals() ? tags.with(TagNames.REMOVALS, "") : tags;
     tags = options.hasPublicationOrder() ? tags.with(TagNames.PUBLICATION_ORDER, "") : tags;

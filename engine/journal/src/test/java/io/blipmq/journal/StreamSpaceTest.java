@@ -46,7 +46,8 @@ final class StreamSpaceTest implements Publisher {
     keys.streams().toAppend(this, "s", true);
     assertThat(at.publish("s", text)).isNull();
     EntryReader reader = stream().reader();
-    return reader.forwards(reader.end() - 1, reader.end(), 1, new ReplyBudget(LIMIT), false)
+    return reader
+        .forwards(reader.end() - 1, reader.end(), 1, new ReplyBudget(LIMIT), false)
         .getFirst()
         .id();
   }
@@ -54,7 +55,8 @@ final class StreamSpaceTest implements Publisher {
   private void addAndDelete(int entries) {
     for (int i = 0; i < entries; i++) {
       List<StreamId> added = List.of(add(TEXT));
-      assertThat(keys.streams().eraser(LocalCaller.BROKER, "s").delete(added, () -> _ -> {})).isOne();
+      assertThat(keys.streams().eraser(LocalCaller.BROKER, "s").delete(added, () -> _ -> {}))
+          .isOne();
       at.advance(Duration.ofMillis(100));
     }
   }

@@ -157,7 +157,8 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   }
 
   private void writeGone(int cursor, boolean topicContinues) {
- ServerFrameEncoder.encode(outbound.buffer(), 0, ServerFrame.Cursor.gone(id, cursor, topicContinues));
+    ServerFrameEncoder.encode(
+        outbound.buffer(), 0, ServerFrame.Cursor.gone(id, cursor, topicContinues));
   }
 
   /** Tells the client immediately which deliveries were revoked. */

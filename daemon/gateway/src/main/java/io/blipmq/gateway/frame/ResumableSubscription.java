@@ -49,7 +49,10 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
             frame.options(),
             this,
             broker -> {
-              subscriber = frame.readsLight() ? broker.follow(patterns, frame.options(), after, this::ready) : broker.followByCursors(patterns, frame.options(), after, this::ready);
+              subscriber =
+                  frame.readsLight()
+                      ? broker.follow(patterns, frame.options(), after, this::ready)
+                      : broker.followByCursors(patterns, frame.options(), after, this::ready);
               subscriber.needCompleteBookmarks();
               return subscriber.consumer();
             });

@@ -63,7 +63,8 @@ final class UnackedMemory {
   /** Returns whether messages that wait should leave their payloads in the journal. */
   boolean isCrowded() {
     boolean ample = budget().pressure() == MemoryPressure.NONE;
- return heldBytes > budget().bytes(ample ? Share.WAITING_PAYLOADS : Share.WAITING_PAYLOADS_WHEN_SHORT);
+    return heldBytes
+        > budget().bytes(ample ? Share.WAITING_PAYLOADS : Share.WAITING_PAYLOADS_WHEN_SHORT);
   }
 
   /** Returns whether a position may become an entry. Positions must not keep each other waiting. */

@@ -1,17 +1,18 @@
 package io.blipmq.core.delivery;
 
-import io.blipmq.core.delivery.tail.TailEntry;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
 import io.blipmq.api.Message;
+import io.blipmq.core.delivery.tail.TailEntry;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.memory.MemoryPressure;
 import java.util.Collection;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The few QoS 0 messages of a partition that wait for absent or stalled readers, and so keep its topic from
- * being deleted. Requires the registry lock, which keeps an absent reader from returning.
+ * The few QoS 0 messages of a partition that wait for absent or stalled readers, and so keep its
+ * topic from being deleted. Requires the registry lock, which keeps an absent reader from
+ * returning.
  *
  * @param readers all subscriptions that read the partition
  * @param stalled whether a reader that has consumers is so far behind that it counts as absent

@@ -1,16 +1,14 @@
 package io.blipmq.core.keyspace;
 
-import io.blipmq.core.topic.table.DeletedRanges.Range;
-import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.table.DeletedRanges;
+import io.blipmq.core.topic.table.DeletedRanges.Range;
 import io.blipmq.core.topic.table.Table;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * The offsets that XDEL has hidden in one stream, as ranges in a table. Any thread may query them;
  * changes and counts need the stream's lock.
  *
- * <p>The row {@code <topic serial>/} has the topic's name and the greatest deleted ID. The others are {@link DeletedRanges}. When
- * two ranges merge, the merged one is written first, so neither a reader nor a crash loses
- * anything.
+ * <p>The row {@code <topic serial>/} has the topic's name and the greatest deleted ID. The others
+ * are {@link DeletedRanges}. When two ranges merge, the merged one is written first, so neither a
+ * reader nor a crash loses anything.
  */
 final class DeletedEntries {
-  
+
   static final int MAX_RANGES = 100_000;
 
   private static final String MAX_ID = "max-id";
@@ -41,7 +39,7 @@ final class DeletedEntries {
     this.table = table;
     this.topic = topic.name();
     this.rows = new DeletedRanges(table, topic);
-this.prefix = rows.prefix();
+    this.prefix = rows.prefix();
     Message head = table.get(prefix);
     if (head != null) {
       maxId =
@@ -160,5 +158,4 @@ this.prefix = rows.prefix();
     ranges += sign;
     offsets += sign * (range.to() - range.from());
   }
-
 }

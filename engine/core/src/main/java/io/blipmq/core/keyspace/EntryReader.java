@@ -2,9 +2,9 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.access.TopicLog;
-import io.blipmq.core.topic.table.DeletedRanges.Range;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.table.DeletedRanges.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.blipmq.core.keyspace;
 
-import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.Broker;
@@ -9,9 +8,10 @@ import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.admin.Caller;
-import io.blipmq.core.topic.table.DeletedRanges.Range;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.table.DeletedRanges;
+import io.blipmq.core.topic.table.DeletedRanges.Range;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,5 @@
 package io.blipmq.core.keyspace;
 
-import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
@@ -12,6 +11,7 @@ import io.blipmq.core.admin.Caller;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.table.DeletedRanges;
 import io.blipmq.core.topic.table.Table;
 import java.time.Duration;
 import java.util.List;

@@ -1,9 +1,5 @@
 package io.blipmq.core.registry;
 
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.HashMap;
-import java.util.Map;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.UnreadQos0;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -12,9 +8,13 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the idle topics that only the QoS 0 messages of absent or stalled readers keep, and that
@@ -86,6 +86,8 @@ final class Qos0Backlogs {
 
   UnreadQos0 of(BrokerTopic topic) {
     return new UnreadQos0(
-        topic.partitions().getFirst(), registry.subscriptions().reading(topic.name()), this::isStalled);
+        topic.partitions().getFirst(),
+        registry.subscriptions().reading(topic.name()),
+        this::isStalled);
   }
 }

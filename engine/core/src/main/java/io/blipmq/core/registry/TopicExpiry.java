@@ -41,7 +41,8 @@ import java.util.function.Supplier;
  * RowExpiry} deletes them.
  *
  * <p>With {@code evictUnreadTopics}, the oldest unread rows are deleted instead of refusing state.
- * Before a new topic is refused, absent or stalled readers lose the QoS 0 messages that alone keep a topic.
+ * Before a new topic is refused, absent or stalled readers lose the QoS 0 messages that alone keep
+ * a topic.
  *
  * <p>An earlier release did not record whether a topic with default options was declared. Such a
  * topic is deleted only when memory for state is full.

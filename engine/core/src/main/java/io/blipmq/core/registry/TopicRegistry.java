@@ -487,7 +487,7 @@ public final class TopicRegistry {
 
   /** Replaces a closed topic with its row. */
   void rest(BrokerTopic topic, TopicRow row) {
- topic.noteContinuation();
+    topic.noteContinuation();
     tails().remove(topic);
     if (topic.partitions().getFirst().droppable() > 0) {
       epochs.opening().removing(topic, true);
@@ -581,8 +581,8 @@ public final class TopicRegistry {
 
   /** Replaces a closed topic with the light one that it has woken from. */
   LightTopic lighten(BrokerTopic topic, LightTopic before, LightState state) {
- topic.noteContinuation();
- unnumber(
+    topic.noteContinuation();
+    unnumber(
         topic,
         state.endOffset(),
         () -> {

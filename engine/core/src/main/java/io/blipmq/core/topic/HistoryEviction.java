@@ -162,7 +162,10 @@ public final class HistoryEviction {
           return last >= partition.visible()
                   || partition.indexingReaders().stream().anyMatch(one -> one.needs(first, last))
               ? new Snapshot(LogNeeds.Need.REQUIRED, List.of(), true)
-              : new Snapshot(deleted ? LogNeeds.Need.NONE : needWithoutReaders(first, last), List.copyOf(readers), false);
+              : new Snapshot(
+                  deleted ? LogNeeds.Need.NONE : needWithoutReaders(first, last),
+                  List.copyOf(readers),
+                  false);
         });
     if (now.readers().stream().anyMatch(reader -> reader.needs(first, last))) {
       return LogNeeds.Need.REQUIRED;

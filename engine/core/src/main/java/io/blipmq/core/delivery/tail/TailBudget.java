@@ -229,7 +229,8 @@ public final class TailBudget {
    */
   public boolean canAffordWindows() {
     long room = services.budget().bytesUntilShort();
-    return room >= 0 && expectedBytes.get() <= room + services.budget().bytes(Share.TAIL_WINDOW_CURSORS);
+    return room >= 0
+        && expectedBytes.get() <= room + services.budget().bytes(Share.TAIL_WINDOW_CURSORS);
   }
 
   public boolean areWindowsFull() {

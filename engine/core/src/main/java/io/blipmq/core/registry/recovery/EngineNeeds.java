@@ -1,7 +1,5 @@
 package io.blipmq.core.registry.recovery;
 
-import io.blipmq.core.topic.table.DeletedRanges;
-import io.blipmq.core.topic.table.Tables;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.LogNeeds;
@@ -14,6 +12,8 @@ import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.RowPosition;
 import io.blipmq.core.topic.TopicRow;
+import io.blipmq.core.topic.table.DeletedRanges;
+import io.blipmq.core.topic.table.Tables;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 public record EngineNeeds(
     TopicRegistry topics,
     SubscriptionRegistry subscriptions,
- Tables tables,
- AtomicReference<List<LogNeeds.Pin>> pins)
+    Tables tables,
+    AtomicReference<List<LogNeeds.Pin>> pins)
     implements LogNeeds {
   private static final int MAX_TOPICS = 16;
   private static final int MAX_SUBSCRIPTIONS = 1_000;

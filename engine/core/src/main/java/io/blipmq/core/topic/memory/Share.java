@@ -37,8 +37,8 @@ public enum Share {
   /** The room for subscriptions above recovered state that exceeds its share. */
   ABOVE_RECOVERED_STATE(1, 32),
   /** The room for messages above such state. */
- MESSAGES_ABOVE_RECOVERED_STATE(1, 8),
-/** The state of passive readers that keeps no message out. */
+  MESSAGES_ABOVE_RECOVERED_STATE(1, 8),
+  /** The state of passive readers that keeps no message out. */
   BORROWED_STATE(1, 16),
   /** With more state than this, slow partitions get smaller chunks. */
   CROWDED_STATE(1, 16),
@@ -60,8 +60,8 @@ public enum Share {
   /** The payloads that a cursor keeps of messages that wait. */
   WAITING_PAYLOADS(1, 32),
   /** Those payloads, while memory is short. */
- WAITING_PAYLOADS_WHEN_SHORT(1, 1_024),
-/** The payloads of delayed messages that are soon due. */
+  WAITING_PAYLOADS_WHEN_SHORT(1, 1_024),
+  /** The payloads of delayed messages that are soon due. */
   DELAYED_PAYLOADS(1, 16),
   /** Delayed messages that are due, and that the journal has yet to confirm. */
   RELEASED_PAYLOADS(1, 32),
