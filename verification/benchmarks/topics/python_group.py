@@ -12,8 +12,8 @@ import asyncio
 import itertools
 import sys
 import time
-from collections.abc import AsyncIterator
-from contextlib import ExitStack, aclosing
+from collections.abc import AsyncGenerator
+from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
@@ -28,7 +28,7 @@ TIMEOUT_SECONDS = 20
 ROWS = {"1,000 topics": 1000, "New topics": sys.maxsize}
 
 
-async def turns(port: int, topics: int, seconds: float) -> AsyncIterator[float]:
+async def turns(port: int, topics: int, seconds: float) -> AsyncGenerator[float, None]:
     """Yields the rate of each turn."""
     handled = asyncio.Semaphore(0)
     names = (f"orders/{number % topics}" for number in itertools.count())
@@ -36,15 +36,17 @@ async def turns(port: int, topics: int, seconds: float) -> AsyncIterator[float]:
     async def handle(_: object) -> None:
         handled.release()
 
+    async def await_batch() -> None:
+        for _ in range(BATCH):
+            await handled.acquire()
+
     async with blipmq.aconnect(f"{HOST}:{port}") as broker:
         await broker.subscribe("orders/#", handle, group="billing")
         while True:
             count, began = 0, time.monotonic()
             while time.monotonic() - began < seconds:
                 await asyncio.gather(*(broker.publish(next(names), BODY) for _ in range(BATCH)))
-                async with asyncio.timeout(TIMEOUT_SECONDS):
-                    for _ in range(BATCH):
-                        await handled.acquire()
+                await asyncio.wait_for(await_batch(), TIMEOUT_SECONDS)
                 count += BATCH
             yield count / (time.monotonic() - began)
 
@@ -54,12 +56,12 @@ async def measure(row: str, options: argparse.Namespace) -> None:
     with ExitStack() as stack:
         servers = [Server(stack, launcher, **UNSYNCED) for launcher in launchers]
         loads = [turns(server.port, ROWS[row], options.seconds) for server in servers]
-        rounds = [[await anext(load) for load in loads] for _ in range(options.rounds)][options.rounds // 2 :]
+        rounds = [[await load.asend(None) for load in loads] for _ in range(options.rounds)][options.rounds // 2 :]
         for index, server in enumerate(servers):
-            async with aclosing(loads[index]):
-                rate, ratio = median(one[index] for one in rounds), median(one[0] / one[index] for one in rounds)
-                cells = row, launchers[index].parent, f"{rate:,.0f}", f"{ratio:.2f}", f"{server.peak_mebibytes():.0f}"
-                print("|", " | ".join(map(str, cells)), "|", flush=True)
+            await loads[index].aclose()
+            rate, ratio = median(one[index] for one in rounds), median(one[0] / one[index] for one in rounds)
+            cells = row, launchers[index].parent, f"{rate:,.0f}", f"{ratio:.2f}", f"{server.peak_mebibytes():.0f}"
+            print("|", " | ".join(map(str, cells)), "|", flush=True)
 
 
 def main() -> None:

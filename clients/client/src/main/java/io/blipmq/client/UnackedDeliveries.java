@@ -7,7 +7,6 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.subscriber.ReusedOffsets;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -42,15 +41,12 @@ final class UnackedDeliveries {
   /** The maximum number of ranges in one frame. */
   private static final int MAX_RANGES = 8_192;
 
-  private static final Logger LOG = Logger.of(UnackedDeliveries.class);
-  private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
-
   private final int creditStep;
   private final boolean grouped;
   private final Runnable wake;
   private final ReusedOffsets reused;
   private final java.util.function.Consumer<Delivery> superseded;
-  private @Nullable Long warnedNanos;
+  private final LateAckWarning lateWarning = new LateAckWarning();
   private final Map<Integer, CursorState> byCursor = new HashMap<>();
   private final Map<Name, CursorState> byName = new HashMap<>();
   private @Nullable CursorState lastUsed;
@@ -403,16 +399,7 @@ final class UnackedDeliveries {
     if (!grouped) {
       cursor.expectRepeats(offset, offset);
     }
-    long now = System.nanoTime();
-    if (warnedNanos == null || now - warnedNanos >= WARNING_INTERVAL_NANOS) {
-      warnedNanos = now;
-      LOG.warn(
-          "event=late_acknowledgement topic={} offset={} the broker had taken the message back{};"
-              + " extend the ack deadline, or set a longer one",
-          cursor.topic(),
-          offset,
-          grouped ? ", and another consumer may process it too" : "");
-    }
+    lateWarning.log(cursor.topic(), offset, grouped);
   }
 
   private int removeThrough(Delivery last, Ranges ranges) {
