@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.arrival.ArrivalClock;
 
 /**
  * What a resting topic keeps of its partition. Immutable.
