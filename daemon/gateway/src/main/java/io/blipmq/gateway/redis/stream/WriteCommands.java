@@ -52,8 +52,7 @@ record WriteCommands(StreamCommands streams) {
           @Override
           public Reply refused(RedisError error) {
             return error.code() == ErrorCode.STORAGE_FULL
-                ? trimmed(
-                    client, topic, trim.rule(), topic.partitions().getFirst().visible(), error)
+                ? trimmed(client, topic, trim.rule(), topic.endOffset(0), error)
                 : error;
           }
         });
