@@ -427,14 +427,17 @@ class MemoryReclaimerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aStalledViewerAndNewTopicsLeaveRoomForDevices(boolean crowded) {
+  @CsvSource({
+    "false, 19000", "false, 19300", "false, 19600", "false, 20000", "false, 20200",
+    "true, 19000", "true, 19300", "true, 19600", "true, 20000", "true, 20200"
+  })
+  void aStalledViewerAndNewTopicsLeaveRoomForDevices(boolean crowded, int imageBytes) {
     retainInEach(50);
     Reader prompt = engine.setReader("", "house/#");
     drain(prompt);
     Reader viewer = engine.setReader("", "camera/#");
     for (int i = 0; i < 140; i++) {
-      publish("camera/door", 20_000, QoS.AT_LEAST_ONCE);
+      publish("camera/door", imageBytes, QoS.AT_LEAST_ONCE);
       viewer.poll();
     }
     assertThatThrownBy(

@@ -84,8 +84,11 @@ public final class StateBudget {
    * connect and subscribe.
    */
   public void checkContent(long bytes, String what) {
-    check(bytes, what, 0, memory.reserveBytes() / 4 - borrowed.get());
-    checkTotal(bytes, what, memory.limitWith(Share.STATE_MARGIN) - memory.reserveBytes());
+    long forDevices = memory.reserveBytes() / 4;
+    check(bytes, what, 0, forDevices - borrowed.get());
+    // Messages may take the whole reserve.
+    long most = memory.limitWith(Share.STATE_MARGIN) - memory.reserveBytes();
+    checkTotal(bytes, what, most - forDevices);
   }
 
   /** Whether only reserves are left for state, which are not for more of what has grown. */
