@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.workload.StalledViewerWorkload;
 import io.blipmq.journal.workload.AgingWorkload;
 import io.blipmq.journal.workload.ConnectedWorkload;
 import io.blipmq.journal.workload.ExpiringBacklogWorkload;
@@ -80,6 +81,7 @@ public final class SimulationClients {
     }
     if (random.nextInt(8) == 0) {
       add(new MemoryWorkload(world, random));
+      add(new StalledViewerWorkload(world, random));
     }
     if (random.nextInt(4) == 0) {
       add(new SubscriberWorkload(world, random));

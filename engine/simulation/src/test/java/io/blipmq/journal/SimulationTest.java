@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.workload.StalledViewerWorkload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.tail.TailPath;
@@ -71,6 +72,7 @@ final class SimulationTest {
                 HistoryBudget.Path.values(),
                 HistoryRing.Path.values(),
                 RingWorkload.Path.values(),
+                StalledViewerWorkload.Path.values(),
                 RestingTopics.Path.values(),
                 LightTopics.Path.values(),
                 OrderWorkload.Path.values())
