@@ -7,7 +7,7 @@
 
   <groupId>io.blipmq</groupId>
   <artifactId>blipmq-parent</artifactId>
-  <version>1.7.0</version>
+  <version>2.0.0</version>
   <packaging>pom</packaging>
 
   <name>BlipMQ</name>

@@ -1,8 +1,8 @@
-# docker load --input blipmq-1.7.0-image-linux-x64.tar
+# docker load --input blipmq-2.0.0-image-linux-x64.tar
 # docker compose up -d && docker compose logs blipmq    shows the API key
 services:
   blipmq:
-    image: blipmq:1.7.0
+    image: blipmq:2.0.0
     restart: unless-stopped
     ports:
       - "127.0.0.1:7878:7878"

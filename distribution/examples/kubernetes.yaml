@@ -41,7 +41,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: blipmq
-          image: blipmq:1.7.0
+          image: blipmq:2.0.0
           env:
             - name: BLIPMQ_ALLOWED_API_KEYS
               valueFrom:

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.blipmq</groupId>
     <artifactId>blipmq-parent</artifactId>
-    <version>1.7.0</version>
+    <version>2.0.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 

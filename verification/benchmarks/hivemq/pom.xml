@@ -7,7 +7,7 @@
 
   <groupId>io.blipmq</groupId>
   <artifactId>blipmq-benchmarks-hivemq</artifactId>
-  <version>1.7.0</version>
+  <version>2.0.0</version>
 
   <dependencies>
     <dependency>

@@ -1,6 +1,5 @@
 package io.blipmq.journal;
 
-import io.blipmq.journal.workload.StalledViewerWorkload;
 import io.blipmq.journal.workload.AgingWorkload;
 import io.blipmq.journal.workload.ConnectedWorkload;
 import io.blipmq.journal.workload.ExpiringBacklogWorkload;
@@ -14,6 +13,7 @@ import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
+import io.blipmq.journal.workload.StalledViewerWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
 import io.blipmq.journal.workload.SubscriberWorkload;
 import io.blipmq.journal.workload.TrimWorkload;

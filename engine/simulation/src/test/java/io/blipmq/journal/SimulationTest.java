@@ -1,6 +1,5 @@
 package io.blipmq.journal;
 
-import io.blipmq.journal.workload.StalledViewerWorkload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.tail.TailPath;
@@ -12,6 +11,7 @@ import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.core.topic.SharedPages;
 import io.blipmq.journal.workload.OrderWorkload;
 import io.blipmq.journal.workload.RingWorkload;
+import io.blipmq.journal.workload.StalledViewerWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.List;
 import java.util.Map;

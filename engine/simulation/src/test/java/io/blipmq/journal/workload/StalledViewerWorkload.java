@@ -88,7 +88,8 @@ public final class StalledViewerWorkload implements SimulationWorkload {
                 .qos(confirmed ? QoS.AT_LEAST_ONCE : QoS.AT_MOST_ONCE)
                 .createdMillis(world.time().wallMillis())
                 .build();
-        world.publish(world.broker().topic("stalled/" + topic), message, Durability.MEMORY, _ -> {});
+        world.publish(
+            world.broker().topic("stalled/" + topic), message, Durability.MEMORY, _ -> {});
         sent.add(key);
       }
     }
