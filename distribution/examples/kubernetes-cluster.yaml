@@ -114,6 +114,7 @@ spec:
             - name: BLIPMQ_AUTH_KEYS
               value: name=prometheus;key=$(METRICS_KEY);watch
             # A running cluster gets or changes this in three rounds: see "The nodes' secret" in docs/cluster.md.
+            # Make each round by editing the file: "kubectl apply" keeps variables from "kubectl set env".
             - name: BLIPMQ_CLUSTER_SECRET
               valueFrom:
                 secretKeyRef:

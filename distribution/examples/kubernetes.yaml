@@ -1,6 +1,9 @@
 # kubectl create secret generic blipmq --from-literal=api-key="$(openssl rand -hex 24)" \
 #   --from-literal=metrics-key="$(openssl rand -hex 24)"
 # kubectl apply -f kubernetes.yaml
+#
+# The pod does not start without metrics-key. To add it to an existing Secret:
+# kubectl patch secret blipmq -p "{\"stringData\":{\"metrics-key\":\"$(openssl rand -hex 24)\"}}"
 apiVersion: v1
 kind: Service
 metadata:
