@@ -1,10 +1,13 @@
 package io.blipmq.spring;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Listening;
 import io.blipmq.api.codec.Codec;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,6 +39,11 @@ import tools.jackson.databind.json.JsonMapper;
 final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLifecycle {
   private static final Log LOG = LogFactory.getLog(BlipListeners.class);
 
+  /** These two limits end {@link #drainChain} if listeners hang or feed each other forever. */
+  private static final Duration CHAIN_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int MAX_CHAIN_LENGTH = 8;
+
   /** Beans are looked up late, because a post-processor's dependencies are not post-processed. */
   private final ConfigurableListableBeanFactory beans;
 
@@ -48,6 +56,10 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
 
   private final Map<Object, List<RunningListener>> running = new HashMap<>();
   private boolean started;
+
+  /** Completes when the last stop has finished the backlogs that no group stores. */
+  private volatile CompletableFuture<Void> backlogsFinished =
+      CompletableFuture.completedFuture(null);
 
   BlipListeners(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
@@ -121,6 +133,8 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
 
   @Override
   public void postProcessBeforeDestruction(Object bean, String name) {
+    // Spring destroys the beans after its time limit, even if a listener still has a backlog.
+    backlogsFinished.exceptionally(reportedByStop -> null).join();
     Object key = ListenerBean.key(bean);
     List<RunningListener> listeners;
     synchronized (this) {
@@ -226,14 +240,44 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
   /** Stops in the background, so that Spring's time limit also applies to methods that hang. */
   @Override
   public void stop(Runnable stopped) {
-    List<RunningListener> listeners = takeRunning();
+    List<RunningListener> others = new ArrayList<>(takeRunning());
+    Map<RunningListener, Listening> unstored = new LinkedHashMap<>();
+    others.forEach(each -> each.ifBacklogIsNotStored().ifPresent(it -> unstored.put(each, it)));
+    others.removeAll(unstored.keySet());
+    CompletableFuture<Void> finished =
+        CompletableFuture.runAsync(
+            () -> {
+              drainChain(unstored.values());
+              close(unstored.values(), Listening::close);
+            },
+            threads);
+    backlogsFinished = finished;
     threads.execute(() -> {
       try {
-        close(listeners, RunningListener::closeAfterCalls);
+        close(others, RunningListener::closeAfterCalls);
+        finished.join();
+        close(unstored.keySet(), RunningListener::closeAfterCalls);
       } finally {
         stopped.run();
       }
     });
+  }
+
+  /**
+   * Keeps all listeners open while they finish their backlogs, because one may publish to another.
+   * Each round finishes one link of such a chain, and closing finishes the last.
+   */
+  private static void drainChain(Collection<Listening> listeners) {
+    long beganNanos = System.nanoTime();
+    try {
+      for (int links = Math.min(listeners.size(), MAX_CHAIN_LENGTH); links > 1; links--) {
+        for (Listening listener : listeners) {
+          listener.drain(CHAIN_TIMEOUT.minusNanos(System.nanoTime() - beganNanos));
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private synchronized List<RunningListener> takeRunning() {
@@ -245,7 +289,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
   }
 
   /** Closes in parallel, so that no listener takes new messages while another one finishes. */
-  private void close(List<RunningListener> listeners, Consumer<RunningListener> how) {
+  private <T> void close(Collection<T> listeners, Consumer<T> how) {
     CompletableFuture.allOf(
             listeners.stream()
                 .map(each -> CompletableFuture.runAsync(() -> how.accept(each), threads))

@@ -96,7 +96,7 @@ final class ListenerMethod {
   private void checkAsync() {
     if (method.getReturnType() == void.class
         && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
-            || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class))) {
+            || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class))) {
       throw new IllegalArgumentException(
           "an @Async method that returns void would have its message acknowledged before it has"
               + " run; remove @Async and set concurrency, or return a CompletableFuture");

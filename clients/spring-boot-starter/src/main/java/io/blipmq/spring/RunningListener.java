@@ -7,6 +7,7 @@ import io.blipmq.api.Gap;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Units;
 import io.blipmq.api.internal.Supervisor;
+import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -187,6 +188,14 @@ final class RunningListener implements AutoCloseable {
   /** Prepares for {@link #close} without waiting. */
   void startNoMoreJobs() {
     handler.startNoMoreJobs();
+  }
+
+  /** Returns the running listener if closing it now would destroy its backlog. */
+  synchronized Optional<Listening> ifBacklogIsNotStored() {
+    return Optional.ofNullable(subscribed)
+        .filter(each ->
+            each.consumer() instanceof WorkTracker<?> tracker && tracker.closingDestroysBacklog())
+        .map(Subscribed::listening);
   }
 
   /** Waits for the messages that are being handled, while the method makes progress. */

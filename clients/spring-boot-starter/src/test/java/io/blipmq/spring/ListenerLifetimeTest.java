@@ -10,10 +10,13 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -35,6 +38,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.scheduling.annotation.Async;
 
 /** A listener runs exactly as long as its bean, and on the bean as the application sees it. */
@@ -278,6 +282,66 @@ final class ListenerLifetimeTest {
             assertThat(context)
                 .getFailure()
                 .hasStackTraceContaining("remove @Async and set concurrency"));
+  }
+
+  @Async
+  static class AsyncPricing extends Pricing {
+    AsyncPricing(Calls calls) {
+      super(calls);
+    }
+  }
+
+  @Test
+  void anAsyncClassThatInheritsSuchAMethodIsRefused() {
+    with(AsyncPricing.class)
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("remove @Async and set concurrency"));
+  }
+
+  /** Takes 20 milliseconds for each order, and passes it on to its second listener. */
+  record Pipeline(BlipMQ broker, Calls calls) implements DisposableBean {
+    @BlipListener(topic = "orders", group = "g")
+    void check(String order) throws InterruptedException {
+      LockSupport.parkNanos(20_000_000);
+      broker.publish("checked", order);
+    }
+
+    @BlipListener(topic = "checked")
+    void ship(String order) {
+      calls.queue().add(order);
+    }
+
+    @Override
+    public void destroy() {
+      calls.queue().add("destroyed");
+    }
+  }
+
+  private void assertShipsAllOrdersBeforeItIsDestroyed(ApplicationContextRunner runner) {
+    List<String> orders = IntStream.range(0, 30).mapToObj(i -> "order " + i).toList();
+    runner.run(context -> {
+      for (String order : orders) {
+        context.getBean(BlipMQ.class).publish("orders", order);
+      }
+    });
+
+    assertThat(calls).containsAll(orders).last().isEqualTo("destroyed");
+  }
+
+  @Test
+  void shutdownFinishesAChainOfListeners() {
+    assertShipsAllOrdersBeforeItIsDestroyed(with(Pipeline.class));
+  }
+
+  @Test
+  void aBacklogThatOutlastsSpringsTimeLimitIsFinishedBeforeItsBeanIsDestroyed() {
+    var lifecycle = new DefaultLifecycleProcessor();
+    lifecycle.setTimeoutPerShutdownPhase(1);
+    assertShipsAllOrdersBeforeItIsDestroyed(
+        with(Pipeline.class)
+            .withBean("lifecycleProcessor", DefaultLifecycleProcessor.class, () -> lifecycle));
   }
 
   @Test
