@@ -9,10 +9,12 @@ import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +57,39 @@ final class DrainIT {
 
       proxy.target(broker.port());
       assertThat(patient.get()).isEqualTo(200);
+    }
+  }
+
+  /** The first few messages fit into the client's buffer, and the others wait at the broker. */
+  @ParameterizedTest
+  @ValueSource(ints = {5, 200})
+  void waitsForTheMessagesOfLightTopics(int count) throws Exception {
+    try (var broker = LoopbackBroker.inMemory();
+        BlipMQ client = broker.connect()) {
+      for (int i = 0; i < 2_100; i++) {
+        client.admin().create("news/crowd" + i, TopicOptions.defaults());
+      }
+      var allowed = new CountDownLatch(1);
+      Listening news =
+          client
+              .subscribe("news/#", SubscribeOptions.unnamed().withPrefetch(10))
+              .onMessage(delivery -> {
+                allowed.await();
+                hear(delivery);
+              });
+      try {
+        for (int i = 0; i < count; i++) {
+          Message story = Message.builder("story " + i).qos(QoS.AT_MOST_ONCE).build();
+          client.topic("news/" + i / 2).publish(story);
+        }
+        client.publish("other", "confirmed after the stories");
+        assertThat(broker.isLight("news/0")).isTrue();
+        assertThat(news.drain(Duration.ofSeconds(1))).isFalse();
+      } finally {
+        allowed.countDown();
+      }
+      news.close();
+      assertThat(heard).hasSize(count);
     }
   }
 

@@ -263,7 +263,10 @@ final class Cursors {
     };
   }
 
-  /** Returns the positions that a consumer reads, ordered by topic and partition. */
+  /**
+   * Returns the positions that a consumer reads, ordered by topic and partition. A light topic has
+   * one only while it has unread messages.
+   */
   List<Position> positions(Poller poller) {
     long now = subscription.services().millis();
     Stream<Position> awake =
@@ -273,9 +276,33 @@ final class Cursors {
             .map(partition ->
                 Objects.requireNonNull(PairFigures.of(subscription, partition, now)).position());
     Stream<TopicRow> resting = poller.reads(0) ? subscription.resting.rows(false) : Stream.empty();
-    return Stream.concat(
-            awake, resting.map(row -> Objects.requireNonNull(subscription.resting.standing(row))))
-        .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
-        .toList();
+    Stream<Position> rows =
+        resting.map(row -> Objects.requireNonNull(subscription.resting.standing(row)));
+    Map<String, Position> light = new HashMap<>();
+    for (TailMember member : subscription.members()) {
+      member
+          .unreadLightMessages()
+          .forEach(one -> light.merge(one.topic(), one.position(now), Cursors::joined));
+    }
+    List<Position> all = new ArrayList<>();
+    for (Position one : Stream.concat(awake, rows).toList()) {
+      Position earlier = one.partition() == 0 ? light.remove(one.topic()) : null;
+      all.add(earlier == null ? one : joined(earlier, one));
+    }
+    all.addAll(light.values());
+    all.sort(Comparator.comparing(Position::topic).thenComparingInt(Position::partition));
+    return List.copyOf(all);
+  }
+
+  /** Joins the position at unread light messages with a later one in the same topic. */
+  private static Position joined(Position first, Position later) {
+    return new Position(
+        first.topic(),
+        first.partition(),
+        first.committed(),
+        first.next(),
+        later.end(),
+        first.lag() + later.lag(),
+        first.oldestUnsettled());
   }
 }

@@ -137,6 +137,21 @@ final class LightTopicsTest implements PublishBatcher.Owner {
   }
 
   @Test
+  void thePositionsIncludeUnreadMessagesAlsoAfterTheirTopicHasWoken() {
+    Page page = page("d/#");
+    send("d/a", "1", "2");
+    send("d/b", "3");
+    engine.publish("d/b", "4").confirmed();
+
+    assertThat(page.subscriber.consumer().positions())
+        .filteredOn(at -> at.lag() > 0)
+        .extracting(at -> "%s %d %d %d".formatted(at.topic(), at.committed(), at.end(), at.lag()))
+        .containsExactly("d/a 0 2 2", "d/b 0 2 2");
+    assertThat(page.read()).containsExactly("1", "2", "3", "4");
+    assertThat(page.subscriber.consumer().positions()).allMatch(at -> at.lag() == 0);
+  }
+
+  @Test
   void withoutACrowdATopicIsAwake() {
     engine = Engine.on(CONFIG, new MemoryLog(), time);
 

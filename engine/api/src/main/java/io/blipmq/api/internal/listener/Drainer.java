@@ -8,9 +8,9 @@ import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Puller;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -94,7 +94,11 @@ final class Drainer {
   /** The messages that one drain waits for. Only the thread that runs its task changes them. */
   private final class Backlog {
     final FutureTask<Boolean> finished = new FutureTask<>(this::awaitFinish);
-    private final Map<Partition, Long> ends = new HashMap<>();
+    private final Map<Partition, Long> ends = new ConcurrentHashMap<>();
+
+    /** The ends of the delivered messages whose topics the broker no longer lists. */
+    private final Map<Partition, Long> unlistedEnds = new ConcurrentHashMap<>();
+
     private final @Nullable Patience patience;
     private boolean noted;
 
@@ -105,6 +109,8 @@ final class Drainer {
     private boolean awaitFinish() throws InterruptedException {
       return await(this::hasLeftConsumer)
           && await(intake.receiveBarrier())
+          // The first look can have missed a message on its way from the buffer to a call.
+          && !intake.holds(this::noteIfUnlisted)
           && await(() -> !intake.holds(this::contains))
           // A listener that is ending may have skipped calls.
           && !intake.isStopped()
@@ -130,6 +136,9 @@ final class Drainer {
       if (!noted) {
         positions.forEach(at -> ends.put(new Partition(at.topic(), at.partition()), at.end()));
         noted = true;
+        if (tracker != null) {
+          var _ = tracker.buffers(this::noteIfUnlisted) || intake.holds(this::noteIfUnlisted);
+        }
         if (patience != null) {
           patience.await(this::contains);
         }
@@ -139,8 +148,19 @@ final class Drainer {
           .allMatch(at -> at.committed() >= Math.min(at.end(), end(at.topic(), at.partition())));
     }
 
+    /** Returns false, so that a search visits every delivery. */
+    private boolean noteIfUnlisted(Delivery one) {
+      var partition = new Partition(one.topic(), one.partition());
+      if (!one.isRetained() && !ends.containsKey(partition)) {
+        unlistedEnds.merge(partition, one.offset() + 1, Math::max);
+      }
+      return false;
+    }
+
     private boolean contains(Delivery one) {
-      return !one.isRetained() && one.offset() < end(one.topic(), one.partition());
+      var partition = new Partition(one.topic(), one.partition());
+      long end = ends.getOrDefault(partition, unlistedEnds.getOrDefault(partition, 0L));
+      return !one.isRetained() && one.offset() < end;
     }
 
     private long end(String topic, int partition) {

@@ -1,11 +1,13 @@
 package io.blipmq.core.delivery.tail;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.Position;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.LightTopic;
 import io.blipmq.core.topic.memory.MemoryBudget;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,12 @@ public final class LightMessage extends TailLink implements DeliverySource {
 
   long bytes() {
     return OBJECT_BYTES + MemoryBudget.textBytes(name) + message.memoryBytes();
+  }
+
+  /** Returns the position of a reader that has only this message to read in its topic. */
+  public Position position(long nowMillis) {
+    Duration age = Duration.ofMillis(Math.max(0, nowMillis - message.visibleMillis()));
+    return new Position(name, 0, offset, offset, offset + 1, 1, age);
   }
 
   /** See {@link LightTopic#whyEnded}. */

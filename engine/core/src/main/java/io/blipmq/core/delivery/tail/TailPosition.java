@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery.tail;
 
 import io.blipmq.core.topic.memory.MemoryPressure;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -184,6 +185,20 @@ public abstract class TailPosition {
   public final long unreadLight() {
     long passed = lightPassed;
     return tail.lightIndexed - passed;
+  }
+
+  /** Returns those messages, in the order of their arrival. */
+  public final List<LightMessage> unreadLightMessages() {
+    List<LightMessage> unread = new ArrayList<>();
+    long count = unreadLight();
+    for (TailLink link = peek(); link != null && unread.size() < count; ) {
+      if (link instanceof LightMessage light && light.number >= lightPassed) {
+        unread.add(light);
+      }
+      TailLink following = link.next;
+      link = following == null ? tail.after(link.arrival) : following;
+    }
+    return unread;
   }
 
   /** Asks for one {@link #wake}. If it returns true, the caller must look at the tail again. */
