@@ -120,7 +120,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
       outdated.forEach(RunningListener::startNoMoreJobs);
       // This may be the thread of an outdated listener.
       threads.execute(() -> {
-        close(outdated, RunningListener::closeAfterCalls);
+        inParallel(outdated, RunningListener::closeAfterCalls);
         start(bean, true);
       });
     }
@@ -234,7 +234,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
 
   @Override
   public void stop() {
-    close(takeRunning(), RunningListener::close);
+    inParallel(takeRunning(), RunningListener::close);
   }
 
   /** Stops in the background, so that Spring's time limit also applies to methods that hang. */
@@ -247,16 +247,16 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     CompletableFuture<Void> finished =
         CompletableFuture.runAsync(
             () -> {
-              drainChain(unstored.values());
-              close(unstored.values(), Listening::close);
+              drainChain(unstored);
+              inParallel(unstored.values(), Listening::close);
             },
             threads);
     backlogsFinished = finished;
     threads.execute(() -> {
       try {
-        close(others, RunningListener::closeAfterCalls);
+        inParallel(others, RunningListener::closeAfterCalls);
         finished.join();
-        close(unstored.keySet(), RunningListener::closeAfterCalls);
+        inParallel(unstored.keySet(), RunningListener::closeAfterCalls);
       } finally {
         stopped.run();
       }
@@ -267,16 +267,11 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
    * Keeps all listeners open while they finish their backlogs, because one may publish to another.
    * Each round finishes one link of such a chain, and closing finishes the last.
    */
-  private static void drainChain(Collection<Listening> listeners) {
-    long beganNanos = System.nanoTime();
-    try {
-      for (int links = Math.min(listeners.size(), MAX_CHAIN_LENGTH); links > 1; links--) {
-        for (Listening listener : listeners) {
-          listener.drain(CHAIN_TIMEOUT.minusNanos(System.nanoTime() - beganNanos));
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void drainChain(Map<RunningListener, Listening> listeners) {
+    long deadlineNanos = System.nanoTime() + CHAIN_TIMEOUT.toNanos();
+    for (int links = Math.min(listeners.size(), MAX_CHAIN_LENGTH); links > 1; links--) {
+      inParallel(
+          listeners.entrySet(), one -> one.getKey().drainWhileBusy(one.getValue(), deadlineNanos));
     }
   }
 
@@ -288,8 +283,8 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     return all;
   }
 
-  /** Closes in parallel, so that no listener takes new messages while another one finishes. */
-  private <T> void close(Collection<T> listeners, Consumer<T> how) {
+  /** Listeners close in parallel, so that none takes new messages while another one finishes. */
+  private <T> void inParallel(Collection<T> listeners, Consumer<T> how) {
     CompletableFuture.allOf(
             listeners.stream()
                 .map(each -> CompletableFuture.runAsync(() -> how.accept(each), threads))

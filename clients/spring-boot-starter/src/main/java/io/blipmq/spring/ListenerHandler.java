@@ -27,6 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -53,6 +55,8 @@ final class ListenerHandler {
   private final Type payload;
   private final Codec<?> codec;
   private final Map<Class<?>, Codec<Object>> replyCodecs = new ConcurrentHashMap<>();
+  private final AtomicLong begunCalls = new AtomicLong();
+  private final AtomicLong endedCalls = new AtomicLong();
   private volatile boolean stopping;
   private volatile boolean losesBacklog;
 
@@ -126,7 +130,18 @@ final class ListenerHandler {
     if (stopping) {
       throw new LeftUnsettledException();
     }
-    observations.process(method, delivery, () -> callAndLog(consumer, delivery, argument));
+    begunCalls.incrementAndGet();
+    try {
+      observations.process(method, delivery, () -> callAndLog(consumer, delivery, argument));
+    } finally {
+      endedCalls.incrementAndGet();
+    }
+  }
+
+  /** Returns a test of whether any call has been running from now on. */
+  BooleanSupplier watchCalls() {
+    long ended = endedCalls.get();
+    return () -> begunCalls.get() > ended;
   }
 
   /** Logs a failure while the observation is open, so that the line has the trace's id. */

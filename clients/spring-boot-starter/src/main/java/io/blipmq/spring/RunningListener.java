@@ -15,12 +15,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The subscription of one listener method. It retries while the broker is down. Thread-safe. */
 final class RunningListener implements AutoCloseable {
+  private static final Duration DRAIN_STEP = Duration.ofMillis(500);
   private static final Log LOG = LogFactory.getLog(RunningListener.class);
   private static final long RETRY_SECONDS = 1;
 
@@ -196,6 +198,23 @@ final class RunningListener implements AutoCloseable {
         .filter(each ->
             each.consumer() instanceof WorkTracker<?> tracker && tracker.closingDestroysBacklog())
         .map(Subscribed::listening);
+  }
+
+  /**
+   * Waits for the backlog while the method is being called, but not for a broker that is away or
+   * for a late retry. The listener keeps running.
+   */
+  void drainWhileBusy(Listening listening, long deadlineNanos) {
+    try {
+      BooleanSupplier busy;
+      do {
+        busy = handler.watchCalls();
+      } while (System.nanoTime() - deadlineNanos < 0
+          && !listening.drain(DRAIN_STEP)
+          && busy.getAsBoolean());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Waits for the messages that are being handled, while the method makes progress. */

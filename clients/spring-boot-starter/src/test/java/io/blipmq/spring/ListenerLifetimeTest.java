@@ -15,7 +15,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -300,11 +299,13 @@ final class ListenerLifetimeTest {
                 .hasStackTraceContaining("remove @Async and set concurrency"));
   }
 
-  /** Takes 20 milliseconds for each order, and passes it on to its second listener. */
-  record Pipeline(BlipMQ broker, Calls calls) implements DisposableBean {
+  /** Passes each order on to its second listener, but only once the shutdown has begun. */
+  record Pipeline(BlipMQ broker, Calls calls, BlipListeners listeners) implements DisposableBean {
     @BlipListener(topic = "orders", group = "g")
     void check(String order) throws InterruptedException {
-      LockSupport.parkNanos(20_000_000);
+      if (listeners.isRunning()) {
+        await().until(() -> !listeners.isRunning());
+      }
       broker.publish("checked", order);
     }
 
@@ -320,7 +321,7 @@ final class ListenerLifetimeTest {
   }
 
   private void assertShipsAllOrdersBeforeItIsDestroyed(ApplicationContextRunner runner) {
-    List<String> orders = IntStream.range(0, 30).mapToObj(i -> "order " + i).toList();
+    List<String> orders = IntStream.range(0, 500).mapToObj(i -> "order " + i).toList();
     runner.run(context -> {
       for (String order : orders) {
         context.getBean(BlipMQ.class).publish("orders", order);
