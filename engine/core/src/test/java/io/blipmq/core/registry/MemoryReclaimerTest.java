@@ -460,6 +460,17 @@ class MemoryReclaimerTest {
   }
 
   @Test
+  void aMessageThatCanNeverFitLeavesItsTopicsHistory() {
+    publish("log", 400, QoS.AT_MOST_ONCE);
+    engine.broker.budget().state().take(LIMIT - 100_000);
+
+    assertThat(engine.publish("log", Message.of(new byte[200_000])).refusal).isNotNull();
+
+    engine.broker.budget().state().take(100_000 - LIMIT);
+    assertThat(history("log")).hasSize(1);
+  }
+
+  @Test
   void readersThatExceedTheLimitDoNotTakeTheReserve() {
     retainInEach(300);
     Reader prompt = engine.setReader("", "house/#");
