@@ -237,26 +237,26 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     inParallel(takeRunning(), RunningListener::close);
   }
 
-  /** Stops in the background, so that Spring's time limit also applies to methods that hang. */
+  /**
+   * Stops in the background, so that Spring's time limit also applies to methods that hang. Only a
+   * backlog that no group stores can delay the destruction of a bean beyond it.
+   */
   @Override
   public void stop(Runnable stopped) {
     List<RunningListener> others = new ArrayList<>(takeRunning());
     Map<RunningListener, Listening> unstored = new LinkedHashMap<>();
     others.forEach(each -> each.ifBacklogIsNotStored().ifPresent(it -> unstored.put(each, it)));
     others.removeAll(unstored.keySet());
-    CompletableFuture<Void> finished =
-        CompletableFuture.runAsync(
-            () -> {
-              drainChain(unstored);
-              inParallel(unstored.values(), Listening::close);
-            },
-            threads);
-    backlogsFinished = finished;
+    var drained = CompletableFuture.runAsync(() -> drainChain(unstored), threads);
+    backlogsFinished =
+        drained.thenRunAsync(() -> inParallel(unstored.values(), Listening::close), threads);
+    var closed =
+        drained.thenRunAsync(
+            () -> inParallel(unstored.keySet(), RunningListener::closeAfterCalls), threads);
     threads.execute(() -> {
       try {
         inParallel(others, RunningListener::closeAfterCalls);
-        finished.join();
-        inParallel(unstored.keySet(), RunningListener::closeAfterCalls);
+        closed.join();
       } finally {
         stopped.run();
       }

@@ -109,7 +109,7 @@ final class Drainer {
     private boolean awaitFinish() throws InterruptedException {
       return await(this::hasLeftConsumer)
           && await(intake.receiveBarrier())
-          // The first look can have missed a message on its way from the buffer to a call.
+          // The first check can have missed a message on its way from the buffer to a call.
           && !intake.holds(this::noteIfUnlisted)
           && await(() -> !intake.holds(this::contains))
           // A listener that is ending may have skipped calls.

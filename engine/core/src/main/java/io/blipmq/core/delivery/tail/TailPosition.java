@@ -187,7 +187,7 @@ public abstract class TailPosition {
     return tail.lightIndexed - passed;
   }
 
-  /** Returns those messages, in the order of their arrival. */
+  /** Returns its unread messages of light topics, in the order of their arrival. */
   public final List<LightMessage> unreadLightMessages() {
     List<LightMessage> unread = new ArrayList<>();
     long count = unreadLight();
