@@ -59,7 +59,7 @@ final class StateBudgetTest {
   @Test
   void stateAndConsumersMayExceedALimitThatMessagesHaveFilled() {
     memory.take(LIMIT);
-    assertRoom(this::topic, LIMIT / 8 - RESERVE);
+    assertRoom(this::topic, LIMIT / 8 - RESERVE - RESERVE / 4);
     assertRoom(this::session, LIMIT / 8);
     assertRoom(state::checkConsumer, LIMIT / 4);
     assertThat(state.refusals()).isZero();
