@@ -87,6 +87,19 @@ class CeleryTest(BrokerTest):
         self.assertEqual(self.tasks.add.apply_async([2, 2], queue=self.name).get(PATIENCE), 4)
         until(lambda: self.tasks.app.control.ping(limit=1))
 
+    def test_a_worker_outlasts_a_proxy_that_answers_404_to_its_first_reads(self):
+        def refuse_first_reads(line, body):
+            return any(read in line and proxy.refusals(read) < 2 for read in ("/receive", "messages?from=")) and 404
+
+        proxy = HttpProxy(self, refuse_first_reads)
+        options = "-m", "celery", "-A", "celery_app", "worker", "--pool", "threads", "--without-mingle"
+        worker = Program(*options, BLIPMQ_ADDR=proxy.address, QUEUE=self.name)
+        self.addCleanup(worker.kill)
+        until(lambda: worker.process.poll() is not None or self.tasks.app.control.ping(limit=1))
+        self.assertIsNone(worker.process.poll())
+        self.assertEqual(self.tasks.add.apply_async([1, 1], queue=self.name).get(PATIENCE), 2)
+        self.assertGreaterEqual(min(proxy.refusals("/receive"), proxy.refusals("messages?from=")), 2)
+
     def test_statistics_hide_the_key_of_every_node(self):
         url = f"blipmq://:secret-key@{self.broker.address}"
         self.program("-m", "celery", "-A", "celery_app", "-b", f"{url};{url}", "worker", "--pool", "solo")

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from .._errors import Refused, Unavailable
 from .._leases import Leases, log
 from .._payload import Json
+from .._transport import is_outage
 
 POLL_SECONDS = 1.0
 FREE_SLOT_SECONDS = 0.02
@@ -84,7 +85,8 @@ class Prefetch:
                 try:
                     self._received(feed, feed.leases.receive(*request))
                 except (Unavailable, Refused) as error:
-                    if isinstance(error, Refused) and error.code <= 404:
+                    # The worker has connected, so a proxy's 404 is an outage even before the feed's first answer.
+                    if isinstance(error, Refused) and error.code <= 404 and not is_outage(error):
                         raise
                     log.warning("waiting for the broker: %s", error)
                     self._received(feed, [])
