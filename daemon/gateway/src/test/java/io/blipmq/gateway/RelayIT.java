@@ -347,6 +347,19 @@ final class RelayIT {
   }
 
   @Test
+  void aBrowserOnAConnectionFromBeforeAnElectionIsRedirectedToANewOne() throws Exception {
+    RunningNode node =
+        node("n2", config -> config.withRelay(false), Optional.empty()).follow(node("n1"));
+    HttpPeer http = open(new HttpPeer(node.port()));
+    http.get("/api/v1/topics").expect(307);
+
+    node.lead();
+
+    http.get("/api/v1/topics", "Accept", "text/html,*/*").expect(307);
+    http.get("/api/v1/topics").expect(200);
+  }
+
+  @Test
   void aConnectionFromBeforeAnElectionEndsSoThatTheNextOneReachesTheBroker() throws Exception {
     RunningNode node =
         node("n2", config -> config.withRelay(false), Optional.empty()).follow(node("n1"));

@@ -25,13 +25,22 @@ public record LeaderRedirect(Supplier<Optional<String>> leader, BooleanSupplier 
     if (address.isEmpty()) {
       return unavailable("the cluster has no leader at the moment; try again");
     }
-    if (elected.getAsBoolean()) {
-      // Only a new connection can reach this node's broker.
-      return unavailable("the cluster is changing its leader; try again")
-          .with(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+    if (!elected.getAsBoolean()) {
+      return redirect(request, address.get());
     }
+    // A browser repeats no request after a 503, and would show the error in place of the page.
+    boolean wantsPage = request.headers().get(HttpHeaderNames.ACCEPT, "").startsWith("text/html");
     Response response =
-        Problem.of(ErrorCode.NOT_LEADER, "the node at " + address.get() + " leads the cluster")
+        wantsPage
+            ? redirect(request, address.get())
+            : unavailable("the cluster is changing its leader; try again");
+    // Only a new connection can reach this node's broker.
+    return response.with(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+  }
+
+  private static Response redirect(HttpRequest request, String address) {
+    Response response =
+        Problem.of(ErrorCode.NOT_LEADER, "the node at " + address + " leads the cluster")
             .response();
     // After a cross-origin redirect a browser sends the origin null, which the leader would refuse.
     return request.headers().contains(HttpHeaderNames.ORIGIN)
@@ -39,7 +48,7 @@ public record LeaderRedirect(Supplier<Optional<String>> leader, BooleanSupplier 
         : new Response(
                 HttpResponseStatus.TEMPORARY_REDIRECT, response.headers(), response.content())
             // A location without a scheme keeps the request's scheme.
-            .with(HttpHeaderNames.LOCATION, "//" + address.get() + request.uri());
+            .with(HttpHeaderNames.LOCATION, "//" + address + request.uri());
   }
 
   private static Response unavailable(String detail) {
