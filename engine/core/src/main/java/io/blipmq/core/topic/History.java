@@ -376,6 +376,11 @@ final class History {
     return kept ? TopicContents.HISTORY : TopicContents.NOTHING;
   }
 
+  /** Returns whether it certainly has no message, not even an expired one. */
+  boolean isEmpty(long visible) {
+    return !exact && contents(new ReadMarks(), visible, Long.MIN_VALUE) == TopicContents.NOTHING;
+  }
+
   private static boolean isOlder(Chunk chunk, long visible, LongPredicate old) {
     long firstMillis = chunk.firstMillis(visible);
     return firstMillis != 0 && old.test(firstMillis);

@@ -12,6 +12,7 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.arrival.ArrivalMark;
 import io.blipmq.core.topic.arrival.Missed;
+import io.blipmq.core.topic.arrival.Removal;
 import io.blipmq.core.topic.memory.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,11 +43,15 @@ class PartitionArrivalsTest {
     }
   }
 
-  private void restartFromCheckpoint() {
+  private void checkpoint() {
     engine.checkpoint().begin(true);
     while (engine.checkpoint().isUnderWay()) {
       engine.advance(Duration.ofMillis(5));
     }
+  }
+
+  private void restartFromCheckpoint() {
+    checkpoint();
     log = log.crashAfterCheckpoint();
     engine = Engine.on(engine.config, log, engine.time);
   }
@@ -273,5 +278,26 @@ class PartitionArrivalsTest {
 
     assertThat(partition().arrivals().missed(1, 2, earlier)).isEqualTo(Missed.CERTAIN);
     assertThat(partition().arrivals().missed(1, 2, later)).isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void deletingATopicRemovesNothingNowIfACrashHasTakenAllItsMessages() {
+    engine.publish("kept", Message.of("confirmed")).confirmed();
+    // The second checkpoint only adds offsets to what the first has restored.
+    for (int i = 0; i < 2; i++) {
+      for (String topic : List.of("kept", "lost")) {
+        engine.publish(topic, Engine.qos0("only in memory")).confirmed();
+      }
+      checkpoint();
+    }
+    engine = Engine.on(engine.config, log.crash(0), engine.time);
+
+    assertThat(removalOf("kept").moment())
+        .isGreaterThanOrEqualTo(engine.services().arrivals().start());
+    assertThat(removalOf("lost")).isEqualTo(Removal.inEarlierRun(removalOf("lost").arrival(), 1));
+  }
+
+  private Removal removalOf(String topic) {
+    return engine.broker.topic(topic).partitions().getFirst().arrivals().removal();
   }
 }
