@@ -89,20 +89,26 @@ final class SpaceLimit {
    * Resent dead letters may exceed the limit by an eighth, or by two segments if that is more. Dead
    * letters can fill the journal, and their space is freed only after they have been copied.
    * Results share that margin, because their jobs are settled only after them. Moves between lists
-   * get half of it, because a worker moves a job before it settles the job.
+   * get half of it, because a worker moves a job before it settles the job. The errors of failed
+   * attempts get a quarter, because nobody could send them again.
    */
   private long limit(LogRecord record, Margin margin) {
-    boolean resent = record instanceof LogRecord.Publish publish && publish.isResent();
-    boolean moved = record instanceof LogRecord.Publish publish && publish.isMoved();
     long whole = Math.max(maxBytes / 8, 2 * segmentBytes);
     long bytes =
         switch (margin) {
-          case NONE -> resent ? whole : moved ? whole / 2 : 0;
+          case NONE -> record instanceof LogRecord.Publish publish ? ownMargin(publish, whole) : 0;
           case HALF -> whole / 2;
           case WHOLE -> whole;
           case UNLIMITED -> Long.MAX_VALUE;
         };
     return maxBytes + Math.min(bytes, Long.MAX_VALUE - maxBytes);
+  }
+
+  private static long ownMargin(LogRecord.Publish publish, long whole) {
+    if (publish.topic() == LogRecord.Publish.ERRORS) {
+      return whole / 4;
+    }
+    return publish.isResent() ? whole : publish.isMoved() ? whole / 2 : 0;
   }
 
   /** Returns whether a record has messages that are new to the log. */

@@ -3,6 +3,7 @@ package io.blipmq.core.delivery.attempt;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
@@ -19,10 +20,15 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The last errors of a group's messages. They are messages of a partition that only the journal
- * has, so they take no memory, and no checkpoint repeats them. A full journal refuses an error like
- * any other message; the attempt still counts. Guarded by the subscription's lock.
+ * has, so they take no memory, and no checkpoint repeats them. A full journal refuses an error once
+ * a small margin is used up; the attempt still counts. Guarded by the subscription's lock.
  */
 public final class ErrorLog {
+  /** The rare path, for simulations. */
+  public enum Path {
+    ERROR_REFUSED
+  }
+
   private static final String CAUSE = "cause";
 
   /** The journal keeps errors in blocks of this many, until all of a block are unused. */
@@ -96,6 +102,7 @@ public final class ErrorLog {
 
           @Override
           public void failed(BlipException reason) {
+            Blocking.reached(Path.ERROR_REFUSED);
             unwritten.remove(offset);
           }
 
