@@ -138,6 +138,7 @@ final class ClusterSimulation implements SimulationWorld {
       led.start();
     }
     findLeader();
+    clients.deleteLeftovers();
     new SimulationLeftovers(this).check();
     nodes.forEach(node -> node.crash(false));
   }

@@ -479,7 +479,8 @@ final class Simulation implements SimulationWorld {
 
   /**
    * Where everything is settled and no retention keeps it, nobody is refused for want of space;
-   * unless the last two checkpoints, which always stay, leave none.
+   * unless the last two checkpoints, which always stay, leave none. Nor is anybody warned, unless
+   * they and the records between them reach the warning's nine tenths.
    */
   private void checkSpace() {
     removeTopic("m/short");
@@ -492,7 +493,9 @@ final class Simulation implements SimulationWorld {
     }
     String health = journal.health().reason();
     long least = 2 * journal.checkpointBytes() + 2 * plan.segmentBytes();
-    if (health.contains("max_bytes") && least <= plan.maxBytes()) {
+    long most = plan.maxBytes();
+    long room = journal.health().healthy() ? most / 10 * 9 - most / 8 : most;
+    if (health.contains("max_bytes") && least <= room) {
       throw new AssertionError(
           "everything is settled, "
               + least

@@ -131,6 +131,10 @@ public final class SimulationClients {
     workloads.forEach(one -> world.call(one::afterStep));
   }
 
+  public void deleteLeftovers() {
+    workloads.forEach(SimulationWorkload::deleteLeftovers);
+  }
+
   public void finish() {
     workloads.forEach(one -> world.call(one::finish));
   }

@@ -17,4 +17,7 @@ public interface SimulationWorkload {
 
   /** Finishes all work on a broker without faults, and runs the final checks. */
   default void finish() {}
+
+  /** Deletes again what only a user can delete, because a leader may end during {@link #finish}. */
+  default void deleteLeftovers() {}
 }

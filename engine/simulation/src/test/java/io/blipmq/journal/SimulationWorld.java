@@ -18,6 +18,7 @@ import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.journal.disk.DiskFullException;
 import io.blipmq.testkit.Promises;
 import java.time.Duration;
 import java.util.List;
@@ -137,7 +138,11 @@ public interface SimulationWorld {
     return switch (refusal) {
       case BlipException.TimedOut _, BlipException.ShuttingDown _, BlipException.QueueFull _ ->
           true;
-      case BlipException.StorageFull _ -> !hasRoom() || refusal.getMessage().contains("max_bytes");
+      // With its reserve, the journal can recover from a full disk before anybody has asked.
+      case BlipException.StorageFull _ ->
+          !hasRoom()
+              || refusal.getMessage().contains("max_bytes")
+              || refusal.getCause() instanceof DiskFullException;
       case BlipException.StorageFailed _ ->
           !hasRoom() || broker().mostDurable() == Durability.REPLICATED;
       default -> false;

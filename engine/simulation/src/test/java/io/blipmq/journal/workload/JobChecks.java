@@ -7,6 +7,8 @@ import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.delivery.Lease;
+import io.blipmq.core.delivery.attempt.ErrorLog;
+import io.blipmq.journal.SimulationThread;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.List;
@@ -132,7 +134,9 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           state != State.RETRYING
               || copy.minFailures == 0
               || status.lastError().isPresent()
-              || !world.hasRoom(),
+              || !world.hasRoom()
+              // A queued checkpoint can fill a small journal for too short a time to be noticed.
+              || SimulationThread.current().reached().contains(ErrorLog.Path.ERROR_REFUSED),
           "%s is retrying without a last error",
           job);
     }

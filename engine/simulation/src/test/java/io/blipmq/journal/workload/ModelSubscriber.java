@@ -280,7 +280,7 @@ final class ModelSubscriber {
     // The broker cannot apply a filter to messages that it no longer has.
     mayDoubt |= !options.filter().isEmpty();
     // The bookmark of a repeatable message is that of a subscriber that never got it.
-    mayDoubt |= repeatable.stream().anyMatch(expired::contains);
+    mayDoubt |= repeatable.stream().anyMatch(id -> expired.contains(id) || !stored.contains(id));
     world.check(
         gap == null || (mayDoubt && !gap.isCertain()) || cameBack || mayHaveMissedAny(),
         "%s has missed nothing, but is told: %s",

@@ -166,6 +166,11 @@ public final class OrderWorkload implements SimulationWorkload {
       world.call(reader::catchUp);
       reader.delete();
     }
+    deleteLeftovers();
+  }
+
+  @Override
+  public void deleteLeftovers() {
     for (int order = 0; order < orders; order++) {
       world.deleteTopic("$dlq/orders/" + order + "/" + shipping.name);
     }
