@@ -11,10 +11,14 @@ import io.blipmq.api.PublishResult;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.access.PublishBatcher;
+import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LightEntry;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -184,6 +188,38 @@ final class FloodTest {
         .isFalse();
     awaitAnswers();
     assertThat(other.publishAtOnce(quick)).isTrue();
+  }
+
+  @Test
+  void noLightMessageOvertakesAMessageThatWaits() {
+    for (int i = 0; i < 150; i++) {
+      at.broker().admin().create("c" + i, TopicOptions.defaults());
+    }
+    var batcher =
+        new PublishBatcher(
+            new PublishBatcher.Owner() {
+              @Override
+              public PublishListener listenerFor(String topic, Message message) {
+                unanswered++;
+                return new Answer();
+              }
+
+              @Override
+              public void published() {}
+            });
+    var access = at.broker().access(LocalCaller.BROKER);
+    Message quick = Message.builder("q").qos(QoS.AT_MOST_ONCE).build();
+    batcher.addLight(access, "new", quick);
+    batcher.flush();
+    assertThat(at.broker().findEntry("new")).containsInstanceOf(LightEntry.class);
+    sendUntilOneWaits();
+
+    batcher.addLight(access, "new", quick);
+    batcher.flush();
+
+    assertThat(at.broker().findEntry("new").orElseThrow().endOffset()).isOne();
+    awaitAnswers();
+    assertThat(at.broker().findEntry("new").orElseThrow().endOffset()).isEqualTo(2);
   }
 
   @Test

@@ -132,7 +132,9 @@ public final class LightTopics {
     }
 
     private int append(int from) {
-      if (services.budget().usedBytes() >= services.budget().ceilingBytes()) {
+      // Only an awake topic can make room in memory, or wait behind others for the log.
+      if (services.budget().usedBytes() >= services.budget().ceilingBytes()
+          || services.logRoom().isOccupied()) {
         return from;
       }
       boolean logKeepsUp = registry.expiry().mayRemoveNow();

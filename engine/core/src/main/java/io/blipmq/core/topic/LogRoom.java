@@ -56,7 +56,7 @@ public final class LogRoom extends Timeout {
   }
 
   /** Whether anybody waits, so that every new publication has to. */
-  boolean isOccupied() {
+  public boolean isOccupied() {
     return occupied;
   }
 
