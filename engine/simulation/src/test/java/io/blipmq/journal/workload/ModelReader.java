@@ -196,9 +196,10 @@ final class ModelReader {
       return describe("has a lag that differs from its position", stats);
     }
     long age = oldest == topic.end() ? 0 : world.time().millis() - topic.millis(oldest);
+    long least = age == 0 ? 0 : world.time().millis() - topic.latestVisibleMillis(oldest);
     long reported = stats.oldestUnsettled().toMillis();
     // Behind a message that was delivered, the next one may have an earlier creation time.
-    if (!world.time().jumping() && (reported < age || (reported > age && oldest > lastHeld))) {
+    if (!world.time().jumping() && (reported < least || (reported > age && oldest > lastHeld))) {
       return describe("reports an age of %d ms instead of %d".formatted(reported, age), stats);
     }
     return wrongCount(stats).or(() -> wrongOutcome(oldest - 1, stats));

@@ -10,7 +10,9 @@ import io.blipmq.journal.PublisherClocks;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,9 @@ final class ModelTopic {
 
   private final SimulationWorld world;
   private final List<Sent> sent = new ArrayList<>();
+
+  /** For the messages whose publish had to wait, when they were first known to be stored. */
+  private final Map<Long, Long> storedMillis = new HashMap<>();
 
   private @Nullable Sent unanswered;
   private boolean refused;
@@ -84,6 +89,7 @@ final class ModelTopic {
       return false;
     }
     if (unanswered != null && partition().visible() == end() + 1) {
+      storedMillis.put(end(), world.time().millis());
       sent.add(unanswered);
     } else if (unanswered != null && !restarted) {
       throw new BlipException.TimedOut("a publish to " + name + " still has no answer");
@@ -128,6 +134,11 @@ final class ModelTopic {
   /** Returns the true time at which a message was received. */
   long millis(long offset) {
     return get(offset).millis;
+  }
+
+  /** Returns the latest time at which a message can have become visible, where its age begins. */
+  long latestVisibleMillis(long offset) {
+    return storedMillis.getOrDefault(offset, millis(offset));
   }
 
   /** Returns whether the broker may take a message for older than an age now. */

@@ -80,7 +80,7 @@ record RetentionCheck(SimulationWorld world, ModelTopic topic) {
     long stepMillis = exact ? 0 : ageMillis / (history ? HISTORY_STEP_DIVISOR : STEP_DIVISOR);
     if (ageMillis > 0
         && !world.time().jumping()
-        && dueMillis - topic.millis(kept) > ageMillis + stepMillis) {
+        && dueMillis - topic.latestVisibleMillis(kept) > ageMillis + stepMillis) {
       return describe(kept, "messages for " + (world.time().millis() - topic.millis(kept)) + " ms");
     }
     return Optional.empty();
