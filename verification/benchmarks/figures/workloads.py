@@ -17,7 +17,7 @@ import fleet_day
 from broker import DEFAULT_LAUNCHER, check
 from devices import Fleet
 from fleet_servers import Conditions, Servers, Setup
-from many_topics import STEADY_DEVICES, UNSYNCED, Load, compile_spread
+from many_topics import STEADY_DEVICES, Load, compile_spread
 from servers import HOST, PEERS, Peer, Server
 
 OURS = "BlipMQ"
@@ -65,7 +65,7 @@ class Sample(NamedTuple):
 
 
 def flood(row: str, sources: Sources, scale: Scale) -> Iterator[Sample]:
-    """Runs a row of many_topics.py. At QoS 1, BlipMQ confirms before it syncs, because no peer syncs."""
+    """Runs a row of many_topics.py, with the default settings."""
 
     def take_turn(load: Load, seconds: float, measured: bool) -> None:
         load.take_turn(seconds, measured)
@@ -75,7 +75,7 @@ def flood(row: str, sources: Sources, scale: Scale) -> Iterator[Sample]:
     with ExitStack() as stack:
         loads = []
         for title, source in sources.items():
-            loads.append(Load(stack, title, source, row, **UNSYNCED))
+            loads.append(Load(stack, title, source, row))
             take_turn(loads[-1], scale.warm_up_of(source), measured=False)
         for load in loads * scale.rounds:
             take_turn(load, scale.turn, measured=True)
