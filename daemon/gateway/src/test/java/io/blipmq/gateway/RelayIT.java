@@ -347,7 +347,7 @@ final class RelayIT {
   }
 
   @Test
-  void aBrowserOnAConnectionFromBeforeAnElectionIsRedirectedToANewOne() throws Exception {
+  void aBrowserOnAConnectionFromBeforeAnElectionGetsAPageThatReloads() throws Exception {
     RunningNode node =
         node("n2", config -> config.withRelay(false), Optional.empty()).follow(node("n1"));
     HttpPeer http = open(new HttpPeer(node.port()));
@@ -355,7 +355,8 @@ final class RelayIT {
 
     node.lead();
 
-    http.get("/api/v1/topics", "Accept", "text/html,*/*").expect(307);
+    assertThat(http.get("/api/v1/topics", "Accept", "text/html,*/*").expect(503).body())
+        .contains("location.reload()");
     http.get("/api/v1/topics").expect(200);
   }
 

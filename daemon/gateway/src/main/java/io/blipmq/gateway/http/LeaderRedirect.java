@@ -19,28 +19,29 @@ import java.util.function.Supplier;
  */
 public record LeaderRedirect(Supplier<Optional<String>> leader, BooleanSupplier elected)
     implements Function<HttpRequest, Response> {
+  /** The header Refresh would not do: it does not reload an address that has a fragment. */
+  private static final String WAITING_PAGE =
+      """
+      <!doctype html>
+      <html lang="en">
+      <title>BlipMQ</title>
+      <p>The cluster is changing its leader. This page reloads by itself.</p>
+      <script>setTimeout(() => location.reload(), 1000)</script>
+      """;
+
   @Override
   public Response apply(HttpRequest request) {
     Optional<String> address = leader.get();
     if (address.isEmpty()) {
-      return unavailable("the cluster has no leader at the moment; try again");
+      return unavailable(request, "the cluster has no leader at the moment; try again");
     }
-    if (!elected.getAsBoolean()) {
-      return redirect(request, address.get());
+    if (elected.getAsBoolean()) {
+      // Only a new connection can reach this node's broker.
+      return unavailable(request, "the cluster is changing its leader; try again")
+          .with(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     }
-    // A browser repeats no request after a 503, and would show the error in place of the page.
-    boolean wantsPage = request.headers().get(HttpHeaderNames.ACCEPT, "").startsWith("text/html");
     Response response =
-        wantsPage
-            ? redirect(request, address.get())
-            : unavailable("the cluster is changing its leader; try again");
-    // Only a new connection can reach this node's broker.
-    return response.with(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-  }
-
-  private static Response redirect(HttpRequest request, String address) {
-    Response response =
-        Problem.of(ErrorCode.NOT_LEADER, "the node at " + address + " leads the cluster")
+        Problem.of(ErrorCode.NOT_LEADER, "the node at " + address.get() + " leads the cluster")
             .response();
     // After a cross-origin redirect a browser sends the origin null, which the leader would refuse.
     return request.headers().contains(HttpHeaderNames.ORIGIN)
@@ -48,10 +49,13 @@ public record LeaderRedirect(Supplier<Optional<String>> leader, BooleanSupplier 
         : new Response(
                 HttpResponseStatus.TEMPORARY_REDIRECT, response.headers(), response.content())
             // A location without a scheme keeps the request's scheme.
-            .with(HttpHeaderNames.LOCATION, "//" + address + request.uri());
+            .with(HttpHeaderNames.LOCATION, "//" + address.get() + request.uri());
   }
 
-  private static Response unavailable(String detail) {
+  private static Response unavailable(HttpRequest request, String detail) {
+    if (request.headers().get(HttpHeaderNames.ACCEPT, "").startsWith("text/html")) {
+      return Response.text(503, "text/html; charset=utf-8", WAITING_PAGE);
+    }
     return new Problem(HttpResponseStatus.SERVICE_UNAVAILABLE, ErrorCode.NOT_LEADER, detail)
         .response();
   }
