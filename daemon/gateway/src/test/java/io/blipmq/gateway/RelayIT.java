@@ -341,7 +341,9 @@ final class RelayIT {
                 Duration.ofMillis(50)));
     node.follow(node);
 
-    HttpPeer.Answer answer = open(new HttpPeer(node.port())).get("/api/v1/events?topics=t");
+    // Java's HttpURLConnection asks for HTML by default.
+    HttpPeer.Answer answer =
+        open(new HttpPeer(node.port())).get("/api/v1/events?topics=t", "Accept", "text/html,*/*");
 
     assertThat(answer.expect(503).headers().firstValue("retry-after")).hasValue("1");
   }
@@ -355,7 +357,7 @@ final class RelayIT {
 
     node.lead();
 
-    assertThat(http.get("/api/v1/topics", "Accept", "text/html,*/*").expect(503).body())
+    assertThat(http.get("/", "Accept", "text/html,*/*").expect(503).body())
         .contains("location.reload()");
     http.get("/api/v1/topics").expect(200);
   }

@@ -53,7 +53,8 @@ public record LeaderRedirect(Supplier<Optional<String>> leader, BooleanSupplier 
   }
 
   private static Response unavailable(HttpRequest request, String detail) {
-    if (request.headers().get(HttpHeaderNames.ACCEPT, "").startsWith("text/html")) {
+    if (!request.uri().startsWith("/api/")
+        && request.headers().get(HttpHeaderNames.ACCEPT, "").startsWith("text/html")) {
       return Response.text(503, "text/html; charset=utf-8", WAITING_PAGE);
     }
     return new Problem(HttpResponseStatus.SERVICE_UNAVAILABLE, ErrorCode.NOT_LEADER, detail)
