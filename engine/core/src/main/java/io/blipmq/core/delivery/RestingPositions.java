@@ -115,10 +115,10 @@ public final class RestingPositions extends Timeout {
       if (after != null) {
         add(row, after);
       }
-      if (record || after == null) {
+      if (after == null && unrecorded.remove(0, row.id())) {
+        subscription.journal().positionDropped();
+      } else if (record && after != null) {
         unrecorded.remove(0, row.id());
-      }
-      if (record && after != null) {
         unrecorded.add(0, row.id());
       }
     });

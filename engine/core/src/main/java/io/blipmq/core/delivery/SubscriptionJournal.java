@@ -314,6 +314,12 @@ public final class SubscriptionJournal {
     }
   }
 
+  void positionDropped() {
+    if (recorder != null) {
+      recorder.positionDropped();
+    }
+  }
+
   void flush() {
     if (recorder != null) {
       recorder.flush();

@@ -251,11 +251,11 @@ public final class SubscriptionRegistry {
    * @return whether it had the filter
    */
   public boolean removeFilter(Subscription subscription, String filter) {
-    boolean had = unfollow(subscription, filter);
-    if (had) {
+    if (filters.of(subscription).contains(filter)) {
+      // The record comes first, because it stands in for the settlements that are dropped.
       record(subscription, new LogRecord.FilterRemoved(subscription.id(), filter));
     }
-    return had;
+    return unfollow(subscription, filter);
   }
 
   private boolean unfollow(Subscription subscription, String filter) {
@@ -275,9 +275,10 @@ public final class SubscriptionRegistry {
 
   /** Removes a subscription, and records that in the journal; the caller ends it. */
   public void remove(Subscription subscription) {
-    if (forget(subscription)) {
-      serials.avoid(subscription.id());
+    if (byId.get(subscription.id()) == subscription) {
       record(subscription, new LogRecord.SubscriptionClosed(subscription.id()));
+      forget(subscription);
+      serials.avoid(subscription.id());
     }
   }
 
@@ -338,11 +339,9 @@ public final class SubscriptionRegistry {
     }
   }
 
-  /** Forgets a subscription; false if it is not known. */
-  public boolean forget(Subscription subscription) {
-    if (!byId.remove(subscription.id(), subscription)) {
-      return false;
-    }
+  /** Forgets a subscription that is known. */
+  public void forget(Subscription subscription) {
+    byId.remove(subscription.id());
     services
         .budget()
         .state()
@@ -355,7 +354,6 @@ public final class SubscriptionRegistry {
     if (subscription.named()) {
       named.remove(new Name(subscription.pattern(), subscription.name()));
     }
-    return true;
   }
 
   /**

@@ -453,8 +453,8 @@ public final class TopicRegistry {
       tails().remove(topic);
     }
     floors.raise(entry.name(), nextOffset);
-    remove.run();
     record(entry, new LogRecord.TopicDeleted(entry.id(), nextOffset));
+    remove.run();
     if (entry instanceof BrokerTopic topic) {
       topic.delete();
       rules.delayed().topicDeleted(topic);

@@ -55,6 +55,7 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
     actions.always(15, this::changeTopic);
     actions.always(15, this::publish);
     actions.always(15, this::acknowledge);
+    actions.always(5, this::acknowledgeAndDelete);
   }
 
   private Table keyTable() {
@@ -119,6 +120,22 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
               world.awaitRecorded(worker::afterRecorded);
             });
       }
+    });
+  }
+
+  /** Deletes the queue while acknowledgements are unwritten, and waits only for them. */
+  private void acknowledgeAndDelete() {
+    asWorker(worker -> {
+      List<Job> taken = receive(worker, 3);
+      jobs.values().removeIf(exists -> exists);
+      taken.forEach(job -> worker.settle(job.cursor, job.offset, job.offset, Disposition.ACCEPT));
+      world.awaitRecorded(done -> {
+        worker.afterRecorded(done);
+        hesitate();
+        world.deleteTopic(QUEUE);
+      });
+      taken.forEach(job -> jobs.put(job.text, false));
+      answered.run();
     });
   }
 

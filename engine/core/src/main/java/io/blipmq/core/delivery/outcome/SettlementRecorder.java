@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A round that nobody awaits is written, but not synced. If somebody then waits for it, the next
  * round syncs it, and consists of a {@link MessageLog#BARRIER} if no cursor has changed.
  *
+ * <p>Deleting a topic, a filter or the group drops unwritten settlements. Until the deletion is
+ * stored, a crash would bring their messages back. So its record must be appended first, and
+ * listeners wait for a round that follows it.
+ *
  * <p>Guarded by the subscription's lock, which the journal's thread takes to report the last write
  * of a round.
  */
@@ -45,6 +49,9 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Whether the last stored record lacks the sync that the journal's policy promises. */
   private volatile boolean unsynced;
+
+  /** Whether listeners must wait for a new round, even if nothing has changed. */
+  private boolean roundDue;
 
   /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
   private @Nullable Source lastChanged;
@@ -102,13 +109,19 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Forgets a cursor whose topic is gone. */
   public void forget(Source cursor) {
-    changed.remove(cursor);
+    roundDue |= changed.remove(cursor);
     lastChanged = null;
+  }
+
+  /** Notes that a row's position was removed before it was written. */
+  public void positionDropped() {
+    roundDue = true;
   }
 
   /** Pauses during recovery, so that recovered settlements are not written again. */
   public void pause(boolean reading) {
     paused = reading;
+    roundDue = false;
     changed.clear();
     lastChanged = null;
   }
@@ -123,7 +136,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
       justFailed = false;
       return;
     }
-    if (paused || underWay || (isUnchanged() && (!unsynced || next.isEmpty()))) {
+    if (paused || underWay || (isUnchanged() && next.isEmpty())) {
       return;
     }
     List<LogRecord> ofRows = resting.nextRecords();
@@ -137,6 +150,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
     changed = written;
     written = round;
     lastChanged = null;
+    roundDue = false;
     failure = null;
     AttemptStore attempts = store.get();
     if (attempts != null) {
@@ -157,7 +171,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
   public boolean isRecorded(RecordedListener listener) {
-    if (!isUnchanged() || (unsynced && !underWay)) {
+    if (!isUnchanged() || roundDue || (unsynced && !underWay)) {
       next.add(listener);
       flush();
       return false;
@@ -210,12 +224,9 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
     }
     now.clear();
     resting.answered(why != null);
-    if (why == null && isUnchanged() && !unsynced) {
-      // The settlements that these listeners waited for were deleted with their topic.
-      next.forEach(listener -> lock.later(listener::recorded));
-      next.clear();
-    } else if (why != null) {
+    if (why != null) {
       justFailed = true;
+      roundDue = true;
       written.forEach(Source::recordRefused);
       changed.addAll(written);
     }
