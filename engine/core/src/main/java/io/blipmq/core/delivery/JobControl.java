@@ -11,6 +11,8 @@ public record JobControl(Cursor cursor, long offset) {
     Subscription group = cursor.subscription;
     UnackedMessage entry = cursor.taken().findDelivered(offset);
     if (entry != null && entry.state == EntryState.DEAD) {
+      // Its dead letter may still be refused, or lost in a crash.
+      mark(entry.attempts());
       return Cancellation.ENDED;
     }
     Attempts row = cursor.storedAttempts(offset);
@@ -21,10 +23,7 @@ public record JobControl(Cursor cursor, long offset) {
       inFlight = true;
     }
     if (row != null && (inFlight || cursor.recovery().isLeasedUnread(offset))) {
-      row.cancel();
-      if (group.attempts() != null) {
-        cursor.requireAttempts().storeHeld(row);
-      }
+      mark(row);
       if (inFlight && entry != null && entry.consumer != null) {
         entry.consumer.connection.canceled(entry);
       }
@@ -37,6 +36,13 @@ public record JobControl(Cursor cursor, long offset) {
     return recorded && entry == null && row == null
         ? Cancellation.NOT_STARTED
         : Cancellation.MAY_HAVE_STARTED;
+  }
+
+  private void mark(Attempts row) {
+    row.cancel();
+    if (cursor.subscription.attempts() != null) {
+      cursor.requireAttempts().storeHeld(row);
+    }
   }
 
   /** Returns whether the message was canceled while a worker held it. */
