@@ -93,7 +93,7 @@ record ExpiryCommands(RedisContext context) {
   private Reply persist(Client client, Arguments args) {
     KeyAccess key = key(client, args);
     if (!key.exists() || key.dueMillis() == NEVER) {
-      return Reply.integer(0);
+      return new Recording(client).nothingRemoved(context.keys(), key.topic());
     }
     PendingReply reply = client.pending();
     key.persist(reply.whenRecorded(Reply.integer(1)));

@@ -48,7 +48,11 @@ record KeyCommands(RedisContext context) {
 
   private Reply delete(Client client, Arguments args) {
     Recording recording = new Recording(client);
-    int deleted = context.keys().delete(keys(client, args), recording::next);
+    List<KeyAccess> keys = keys(client, args);
+    int deleted = context.keys().delete(keys, recording::next);
+    if (deleted < keys.size()) {
+      keys.forEach(key -> context.keys().afterRecorded(key.topic(), recording::next));
+    }
     return recording.then(Reply.integer(deleted));
   }
 

@@ -1,6 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
@@ -14,6 +15,7 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.registry.Registry;
@@ -395,6 +397,15 @@ public final class BrokerAccess {
     var event = new AuditEvent("group.deleted", topic, Map.of("group", name));
     registry.afterRecorded(topic, name, new Audited(caller, event, recorded));
     return true;
+  }
+
+  /** Tells the listener once the journal has stored every record that was appended before. */
+  public void afterStored(Completion stored) {
+    registry
+        .services()
+        .log()
+        .ifPresentOrElse(
+            log -> log.append(MessageLog.BARRIER, Durability.MEMORY, stored), stored::recorded);
   }
 
   /** Audits the removal of a topic's oldest messages, and tells the listener once it is stored. */

@@ -98,6 +98,7 @@ public final class ListAccess {
               return all;
             });
     lists.keys.expirations.clearIfEmpty(key);
+    lists.afterRecorded(key, recorded);
   }
 
   /**
@@ -114,6 +115,7 @@ public final class ListAccess {
           true, () -> Lists.acknowledge(lists.views.take(key, fromLeft, max, matches), recorded));
     }
     if (!(lists.values(key, true) instanceof Values.OfList all) || all.queue == null) {
+      lists.afterRecorded(key, recorded);
       return new Removal(true, () -> 0);
     }
     GroupAccess group = all.queue.group;

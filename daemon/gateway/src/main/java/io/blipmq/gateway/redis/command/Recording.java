@@ -2,6 +2,7 @@ package io.blipmq.gateway.redis.command;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Completion;
+import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,6 +17,12 @@ public final class Recording implements Completion {
 
   public Recording(Client client) {
     this.pending = client.pending();
+  }
+
+  /** Returns the reply 0, once the journal has the earlier changes that left nothing to remove. */
+  public Reply nothingRemoved(Keyspace keys, String key) {
+    keys.afterRecorded(key, this::next);
+    return then(Reply.integer(0));
   }
 
   /** Returns the listener for one more change. */

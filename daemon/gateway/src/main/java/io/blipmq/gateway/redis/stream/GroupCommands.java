@@ -40,7 +40,9 @@ record GroupCommands(StreamCommands streams) {
     }
     Group group = stream.group(client.caller(), GroupNames.name(args.bytes(3)));
     if (subcommand.equals("destroy")) {
-      return group == null ? Reply.integer(0) : destroy(client, stream, group);
+      return group == null
+          ? streams.nothingRemoved(client, args.bytes(2))
+          : destroy(client, stream, group);
     }
     if (group == null) {
       throw noGroup(args);

@@ -58,7 +58,7 @@ record PendingCommands(StreamCommands streams) {
     Group group =
         stream == null ? null : stream.group(client.caller(), GroupNames.name(args.bytes(2)));
     if (group == null) {
-      return Reply.integer(0);
+      return streams.nothingRemoved(client, args.bytes(1));
     }
     List<StreamId> ids =
         IntStream.range(3, args.size()).mapToObj(i -> StreamIds.parse(args, i)).toList();

@@ -4,6 +4,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.keyspace.Group;
+import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.keyspace.ReplyBudget;
 import io.blipmq.core.keyspace.Stream;
 import io.blipmq.core.keyspace.Streams;
@@ -11,6 +12,7 @@ import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Command;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.PendingReply;
+import io.blipmq.gateway.redis.command.Recording;
 import io.blipmq.gateway.redis.command.RedisContext;
 import io.blipmq.gateway.redis.resp.RedisError;
 import io.blipmq.gateway.redis.resp.Reply;
@@ -49,6 +51,15 @@ public record StreamCommands(RedisContext context) {
   /** Returns the stream of a key that the client may read; null if there is none. */
   @Nullable Stream find(Client client, byte[] key) {
     return engine().find(client.caller(), client.key(key).topic());
+  }
+
+  Keyspace keys() {
+    return context.keys();
+  }
+
+  /** See {@link Recording#nothingRemoved}. */
+  Reply nothingRemoved(Client client, byte[] key) {
+    return new Recording(client).nothingRemoved(keys(), client.key(key).topic());
   }
 
   /** Like {@link #find}, for one of the stream's groups. */

@@ -90,7 +90,7 @@ record WriteCommands(StreamCommands streams) {
     TrimRule rule = Trim.parse(args, false).rule();
     StreamEraser eraser = eraser(client, args);
     if (eraser == null) {
-      return Reply.integer(0);
+      return streams.nothingRemoved(client, args.bytes(1));
     }
     Recording recording = new Recording(client);
     return streams.answer(
@@ -100,13 +100,20 @@ record WriteCommands(StreamCommands streams) {
   Reply delete(Client client, Arguments args) {
     StreamEraser found = eraser(client, args);
     if (found == null) {
-      return Reply.integer(0);
+      return streams.nothingRemoved(client, args.bytes(1));
     }
     List<StreamId> ids =
         IntStream.range(2, args.size()).mapToObj(i -> StreamIds.parse(args, i)).toList();
     StreamEraser eraser = found.stamped();
     Recording recording = new Recording(client);
+    String key = client.key(args.bytes(1)).topic();
     return streams.answer(
-        client, () -> recording.then(Reply.integer(eraser.delete(ids, recording::next))));
+        client,
+        () -> {
+          int count = eraser.delete(ids, recording::next);
+          return count == 0
+              ? recording.nothingRemoved(streams.keys(), key)
+              : recording.then(Reply.integer(count));
+        });
   }
 }
