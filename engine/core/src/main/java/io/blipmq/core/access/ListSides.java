@@ -107,7 +107,8 @@ final class ListSides implements MessageLog.AppendListener {
     if (!rows.isEmpty()) {
       startOver(visible);
       begin(visible, NONE);
-      write();
+      // Without a listener, a lone start can defer it. The next message has the row written again.
+      table.putBack(key(rowStart), Message.of(row.toString()), Table.NOBODY);
     }
   }
 
