@@ -220,8 +220,9 @@ public final class Administration
         registry.locked(() -> {
           BrokerTopic topic = registry.topics().require(name);
           List<Subscription> own = registry.subscriptions().of(name);
-          own.forEach(registry.subscriptions()::remove);
+          // The topic's record also ends its groups, so a crash cannot leave it without them.
           registry.topics().delete(topic);
+          own.forEach(registry.subscriptions()::remove);
           return own;
         });
     var reason = new BlipException.TopicNotFound("topic " + name + " was deleted");

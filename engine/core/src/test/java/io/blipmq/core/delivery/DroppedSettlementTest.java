@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A deletion makes unwritten settlements needless, but only once it is stored itself. */
 class DroppedSettlementTest {
@@ -120,6 +121,33 @@ class DroppedSettlementTest {
             () -> engine.broker.admin().deleteGroup("t/#", "g"));
 
     assertThat(next.broker.hasGroup("t/#", "g") ? next.broker.lag("t/#", "g") : 0).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aCrashKeepsATopicAndItsGroupOrNeither(int records) {
+    Engine.Reader reader = engine.reader("t", GROUP);
+    acknowledgeTwo(reader);
+    answerAll();
+    engine.broker.admin().delete("t");
+
+    Engine next = Engine.on(log.crash(records));
+
+    assertThat(next.broker.hasGroup("t", "g")).isEqualTo(next.broker.hasTopic("t"));
+  }
+
+  @Test
+  void anAcknowledgementIsAnsweredIfItsGroupIsGoneAndTheRoundBeforeFails() {
+    Engine.Reader reader = engine.reader("t", GROUP);
+    acknowledgeTwo(reader);
+    engine.broker.admin().delete("t");
+    var answer = new RecordedFuture();
+    reader.consumer.afterRecorded(answer);
+
+    log.failWith(new BlipException.StorageFull("no space"));
+    answerAll();
+
+    assertThat(answer).isCompletedExceptionally();
   }
 
   @Test

@@ -217,6 +217,11 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
     if (why == null && attempts != null) {
       attempts.recorded();
     }
+    if (why != null) {
+      // After the group has ended, nothing would begin another round for them.
+      now.addAll(next);
+      next.clear();
+    }
     if (why == null && unsynced) {
       next.addAll(0, now);
     } else {

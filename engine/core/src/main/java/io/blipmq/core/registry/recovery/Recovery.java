@@ -387,18 +387,12 @@ public final class Recovery implements MessageLog.Reader {
       numbering.retireOffsets(entry.endOffset());
       topics.expiry().removed();
       topics.remove(entry);
+      subscriptions.of(entry.name()).forEach(this::close);
     }
     if (entry instanceof BrokerTopic topic) {
-      delete(topic);
+      topic.delete();
+      delayed.topicDeleted(topic);
     }
-  }
-
-  private void delete(BrokerTopic topic) {
-    for (Subscription subscription : subscriptions.of(topic.name())) {
-      close(subscription);
-    }
-    topic.delete();
-    delayed.topicDeleted(topic);
   }
 
   private void close(Subscription subscription) {
