@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.MessageLog.AppendListener;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -12,7 +15,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RedisRepeatedRemovalsIT extends RedisFixture {
   private static final String REASON = "the disk does not answer";
 
-  private volatile boolean failing;
+  private volatile @Nullable BlipException failure;
+
+  @BeforeEach
+  void start() {
+    replace(
+        RunningGateway.withLog(
+            new ScriptedLog() {
+              @Override
+              void changed(AppendListener listener) {
+                if (failure != null) {
+                  listener.failed(failure);
+                } else {
+                  listener.appended(Durability.LOG);
+                }
+              }
+            }));
+  }
 
   @ParameterizedTest
   @CsvSource({
@@ -30,26 +49,34 @@ final class RedisRepeatedRemovalsIT extends RedisFixture {
     "XGROUP DESTROY s g, XINFO GROUPS s, [], XGROUP DESTROY s g"
   })
   void failsWithTheRemovalThatDidItsWork(String first, String probe, String done, String second) {
-    replace(
-        RunningGateway.withLog(
-            new ScriptedLog() {
-              @Override
-              void changed(AppendListener listener) {
-                if (failing) {
-                  listener.failed(new BlipException.StorageFailed(REASON));
-                } else {
-                  listener.appended(Durability.LOG);
-                }
-              }
-            }));
     redis.is("RPUSH l a b", ":2").is("EXPIRE l 1000", ":1").call("XADD s * f old");
     String id = redis.call("XADD s * f new");
     redis.is("XGROUP CREATE s g 0", "+OK");
-    failing = true;
+    failure = new BlipException.StorageFailed(REASON);
 
     assertThat(redis.call(first.replace("ID", id))).contains(REASON);
     redis.is(probe, done);
 
     assertThat(redis.call(second.replace("ID", id))).contains(REASON);
+  }
+
+  @Test
+  void soDoesOneThatFollowsARangeInATransaction() {
+    redis.is("RPUSH l a b", ":2");
+    failure = new BlipException.StorageFailed(REASON);
+    assertThat(redis.call("LTRIM l 1 0")).contains(REASON);
+
+    redis.send("MULTI", "LRANGE l 0 -1", "LTRIM l 1 0", "EXEC").expect("+OK", "+QUEUED", "+QUEUED");
+
+    assertThat(redis.next()).contains(REASON);
+  }
+
+  @Test
+  void succeedsOnAFullDiskAsADeletionDoes() {
+    redis.is("RPUSH big a", ":1").is("RPUSH empty a", ":1").is("RPUSH other a", ":1");
+    failure = new BlipException.StorageFull("no space");
+    redis.is("LPOP empty", "a");
+
+    redis.is("DEL big empty", ":1").is("PERSIST other", ":0");
   }
 }

@@ -104,7 +104,8 @@ public final class MemoryLog implements MessageLog {
       return false;
     }
     if (refused == null) {
-      next.listener().appended(durability);
+      boolean unsynced = durability == Durability.SYNCED && !next.listener().isAwaited();
+      next.listener().appended(unsynced ? Durability.LOG : durability);
     } else {
       next.listener().failed(refused);
     }
@@ -312,6 +313,12 @@ public final class MemoryLog implements MessageLog {
   /** Whether appends are refused within the call, as a closed log does. */
   public void refuseAtOnce(@Nullable BlipException reason) {
     refusal = reason;
+  }
+
+  /** Makes the log act as a journal with the default policy. */
+  public MemoryLog syncedOnlyWhenAwaited() {
+    durability = Durability.SYNCED;
+    return this;
   }
 
   /** Makes the log act as the log of a cluster. */

@@ -51,7 +51,7 @@ record KeyCommands(RedisContext context) {
     List<KeyAccess> keys = keys(client, args);
     int deleted = context.keys().delete(keys, recording::next);
     if (deleted < keys.size()) {
-      keys.forEach(key -> context.keys().afterRecorded(key.topic(), recording::next));
+      keys.forEach(key -> context.keys().earlierChanges().ofKey(key.topic(), recording::next));
     }
     return recording.then(Reply.integer(deleted));
   }

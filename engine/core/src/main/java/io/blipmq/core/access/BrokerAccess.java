@@ -18,6 +18,7 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.LightTopics;
+import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
@@ -397,6 +398,11 @@ public final class BrokerAccess {
     var event = new AuditEvent("group.deleted", topic, Map.of("group", name));
     registry.afterRecorded(topic, name, new Audited(caller, event, recorded));
     return true;
+  }
+
+  /** Returns whether no client has changed anything since a {@link LoneStart}. */
+  public boolean isJournalUntouched() {
+    return registry.loneStart().filter(LoneStart::isUntouched).isPresent();
   }
 
   /** Tells the listener once the journal has stored every record that was appended before. */

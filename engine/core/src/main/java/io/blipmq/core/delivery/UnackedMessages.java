@@ -203,7 +203,8 @@ final class UnackedMessages {
   /** Ends an entry in any state, and records its outcome. */
   void settle(UnackedMessage entry, Outcome reported, boolean byConsumer) {
     // A handler that has heard of a cancellation may return without having done its work.
-    Outcome outcome = entry.isCanceled() ? Outcome.CANCELED : reported;
+    boolean canceled = entry.isCanceled() && entry.state != EntryState.DEAD;
+    Outcome outcome = canceled ? Outcome.CANCELED : reported;
     move(entry, EntryState.SETTLED, byConsumer);
     if (cursor.outOfTurn().leaveAhead(entry)) {
       cursor.settleAhead(entry.offset, entry.offset + 1, outcome);

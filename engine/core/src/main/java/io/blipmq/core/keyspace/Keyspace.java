@@ -3,7 +3,6 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
-import io.blipmq.core.access.Completion;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.port.RecordedListener;
@@ -118,17 +117,8 @@ public final class Keyspace {
     return deleted;
   }
 
-  /**
-   * Waits for a key's earlier changes, for a removal that has found nothing to do. Its client takes
-   * the answer as proof that a crash brings nothing back.
-   *
-   * @param recorded supplies a listener for each wait
-   */
-  public void afterRecorded(String key, Supplier<Completion> recorded) {
-    lists.afterRecorded(key, recorded::get);
-    if (hasType(key)) {
-      engine.afterStored(recorded.get());
-    }
+  public EarlierChanges earlierChanges() {
+    return new EarlierChanges(this);
   }
 
   /** Stops all timers and consumers. Call it after the last command has ended. */

@@ -98,7 +98,12 @@ public final class ListAccess {
               return all;
             });
     lists.keys.expirations.clearIfEmpty(key);
-    lists.afterRecorded(key, recorded);
+    afterEarlierRemovals(recorded);
+  }
+
+  /** See {@link EarlierChanges}. */
+  public void afterEarlierRemovals(Supplier<RecordedListener> recorded) {
+    lists.keys.earlierChanges().ofList(key, recorded);
   }
 
   /**
@@ -115,7 +120,7 @@ public final class ListAccess {
           true, () -> Lists.acknowledge(lists.views.take(key, fromLeft, max, matches), recorded));
     }
     if (!(lists.values(key, true) instanceof Values.OfList all) || all.queue == null) {
-      lists.afterRecorded(key, recorded);
+      afterEarlierRemovals(recorded);
       return new Removal(true, () -> 0);
     }
     GroupAccess group = all.queue.group;

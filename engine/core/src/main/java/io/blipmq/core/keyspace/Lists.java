@@ -200,15 +200,6 @@ public final class Lists {
     return acknowledge(views.take(key, true, Long.MAX_VALUE), recorded) > 0;
   }
 
-  /** Waits for the last change of a key's topic, and for the values that its list has removed. */
-  void afterRecorded(String key, Supplier<RecordedListener> recorded) {
-    keys.broker.afterRecorded(key, recorded.get());
-    ListQueue queue = queues.known(key);
-    if (queue != null) {
-      queue.group.afterRecorded(recorded.get());
-    }
-  }
-
   /** Acknowledges elements, and returns how many there are. */
   static int acknowledge(List<Element> elements, Supplier<RecordedListener> recorded) {
     Element.acknowledge(elements);

@@ -277,7 +277,8 @@ public final class RetryingLog extends Timeout implements MessageLog {
         underWay--;
         cameBack.add(change);
         endRound();
-      } else if (!(reason instanceof BlipException.ShuttingDown)) {
+      } else if (!(reason instanceof BlipException.ShuttingDown)
+          && !change.record.equals(BARRIER)) {
         keep(change, reason);
       }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
+import io.blipmq.api.JobStatus;
 import io.blipmq.core.Engine;
 import io.blipmq.core.JobsFixture;
 import io.blipmq.core.MemoryLog;
@@ -19,10 +20,12 @@ import org.junit.jupiter.api.Test;
 final class CancelDyingJobTest extends JobsFixture {
   private final MemoryLog log = engine.log;
 
+  private String id = "";
+
   private RecordedFuture rejectAndCancel() {
     publish(job("first").build());
     reject(take());
-    publish(job("dying").build());
+    id = publish(job("dying").build());
     Engine.Got got = take();
     log.automatic(false);
     worker.consumer.settle(got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
@@ -36,7 +39,7 @@ final class CancelDyingJobTest extends JobsFixture {
   }
 
   @Test
-  void afterACrashRightAfterTheAnswer() {
+  void doesNotRunAfterACrashRightAfterTheAnswer() {
     RecordedFuture answer = rejectAndCancel();
     while (!answer.isDone()) {
       assertThat(log.answer()).isTrue();
@@ -51,7 +54,16 @@ final class CancelDyingJobTest extends JobsFixture {
   }
 
   @Test
-  void afterTheLetterIsRefused() {
+  void isDeadOnceItsLetterIsStored() {
+    rejectAndCancel();
+    log.automatic(true);
+    engine.settle();
+
+    assertThat(status(id).state()).isEqualTo(JobStatus.State.DEAD);
+  }
+
+  @Test
+  void doesNotRunAfterTheLetterIsRefused() {
     rejectAndCancel();
     log.failWith(new BlipException.StorageFull("no space"));
     while (log.answer()) {}

@@ -15,6 +15,7 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.LogThread;
+import io.blipmq.core.port.MessageLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -50,6 +51,24 @@ class RetryingLogTest {
     assertThat(reader.texts()).containsExactly("c");
     engine = engine.restart();
     assertThat(engine.reader("t", GROUP).texts()).containsExactly("c");
+  }
+
+  @Test
+  void refusedWaitsForASyncAreNotRetried() {
+    engine = Engine.on(new MemoryLog().syncedOnlyWhenAwaited());
+    engine.broker.topic("t");
+    engine.settle();
+    full(true);
+    for (int i = 0; i < 100; i++) {
+      engine.broker.afterRecorded("missing", new RecordedFuture());
+    }
+    assertThat(log().unanswered()).isEqualTo(100);
+    engine.settle();
+    full(false);
+
+    engine.advance(Duration.ofSeconds(2));
+
+    assertThat(log().records()).doesNotContain(MessageLog.BARRIER);
   }
 
   @Test

@@ -21,7 +21,7 @@ public final class Recording implements Completion {
 
   /** Returns the reply 0, once the journal has the earlier changes that left nothing to remove. */
   public Reply nothingRemoved(Keyspace keys, String key) {
-    keys.afterRecorded(key, this::next);
+    keys.earlierChanges().ofKey(key, this::next);
     return then(Reply.integer(0));
   }
 

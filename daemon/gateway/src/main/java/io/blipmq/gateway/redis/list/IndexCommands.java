@@ -78,6 +78,7 @@ record IndexCommands(RedisContext context) {
         all -> {
           Reply shown = array(read(all.range(start, stop)));
           all.trim(deletes ? 1 : next.integer(2), deletes ? 0 : next.integer(3), recording::next);
+          list.afterEarlierRemovals(recording::next);
           removal.complete(
               recording.then(deletes ? Reply.integer(Math.min(1, all.size())) : Reply.OK));
           return shown;
