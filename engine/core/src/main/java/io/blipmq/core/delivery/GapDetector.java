@@ -64,7 +64,7 @@ final class GapDetector {
 
   /** Notes that the subscriber has got the memory-only messages up to a mark, and perhaps more. */
   void resumed(Mark mark) {
-    passed = old == null ? place(mark) : null;
+    passed = old == null || mark.number() > 0 ? place(mark) : null;
   }
 
   /** Returns a place as a partition understands it. */
@@ -220,12 +220,18 @@ final class GapDetector {
   }
 
   private Missed missed(Cursor cursor, long from, long to) {
-    return old == null ? missed(cursor.partition(), from, to) : old.missed(cursor, from, to);
+    return old == null
+        ? missed(cursor.partition(), from, to)
+        : unlessGot(old.missed(cursor, from, to), cursor.partition(), to);
   }
 
   private Missed missed(Partition partition, long from, long to) {
     Missed missed = from >= to ? Missed.NONE : partition.arrivals().missed(from, to, place(start));
-    return missed == Missed.CERTAIN && mayHaveGot(partition, to) ? Missed.POSSIBLE : missed;
+    return unlessGot(missed, partition, to);
+  }
+
+  private Missed unlessGot(Missed missed, Partition partition, long end) {
+    return missed == Missed.CERTAIN && mayHaveGot(partition, end) ? Missed.POSSIBLE : missed;
   }
 
   private boolean mayHaveGot(Partition partition, long end) {

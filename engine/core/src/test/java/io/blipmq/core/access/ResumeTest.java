@@ -119,6 +119,26 @@ final class ResumeTest extends BacklogFixture {
     assertThat(lacking.connect(engine).read()).containsExactly("GAP", "slow");
   }
 
+  @ParameterizedTest(name = "replays: {0}")
+  @ValueSource(booleans = {false, true})
+  void aCleanStopThatEmptiesATopicIsNoCertainGapForThoseWhoGotItsMessages(boolean replays) {
+    engine.broker.admin().create("o/b", TopicOptions.defaults());
+    engine.reader("o/b", unnamed());
+    var options = replays ? unnamed().from(new StartPosition.Earliest()) : unnamed();
+    Page complete = new Page(options, "o/#").connect(engine);
+    Page lacking = new Page(options, "o/#").connect(engine);
+    lacking.cut();
+    engine.send("o/a", Message.of("slow"));
+    engine.send("o/b", qos0("fast"));
+    assertThat(complete.readAtOnce()).containsExactly("fast");
+    complete.cut();
+    engine.broker.close();
+    engine = engine.restart();
+
+    assertThat(complete.connect(engine).read()).containsExactly("GAP?", "slow");
+    assertThat(lacking.connect(engine).read()).containsExactly("GAP", "slow");
+  }
+
   @Test
   void aMemoryOnlyMessageBehindAnUnconfirmedOneIsNotSkipped() {
     publishEach("a0", "b0");
