@@ -55,7 +55,7 @@ final class CancelDyingJobTest extends JobsFixture {
 
   @Test
   void isDeadOnceItsLetterIsStored() {
-    rejectAndCancel();
+    var _ = rejectAndCancel();
     log.automatic(true);
     engine.settle();
 
@@ -64,7 +64,7 @@ final class CancelDyingJobTest extends JobsFixture {
 
   @Test
   void doesNotRunAfterTheLetterIsRefused() {
-    rejectAndCancel();
+    var _ = rejectAndCancel();
     log.failWith(new BlipException.StorageFull("no space"));
     while (log.answer()) {}
     log.failWith(null);
