@@ -74,12 +74,13 @@ final class ConsoleWindow {
     return Integer.parseInt(browser.run("doubleClick(" + text(button) + ", " + text(result) + ")"));
   }
 
-  /** Waits until the page has loaded itself again. */
+  /** Waits until the console has loaded itself again, which a waiting page may precede. */
   ConsoleWindow reloaded() throws IOException, InterruptedException {
+    String state = "typeof see + document.readyState + document.getElementById('app')?.id";
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(AssertionError.class)
-        .until(() -> browser.run("typeof see + document.readyState").equals("undefinedcomplete"));
+        .until(() -> browser.run(state).equals("undefinedcompleteapp"));
     return arrived();
   }
 

@@ -64,13 +64,16 @@ final class ContractWorker {
       case "fail" -> throw new IOException("on purpose");
       case "odd" -> throw new UnprintableException();
       case "crash" -> Runtime.getRuntime().halt(9);
-      case "hold", "block", "fork" ->
-          new ProcessBuilder("sh", "-c", "until [ -e $0.go ]; do sleep 0.1; done", job)
-              .start()
-              .waitFor();
+      case "hold", "fork" -> waitForGo(job).waitFor();
+      // As in the other workers, the timeout cannot interrupt a block.
+      case "block" -> waitForGo(job).onExit().join();
       default -> {}
     }
     note("end " + job);
+  }
+
+  private static Process waitForGo(String job) throws IOException {
+    return new ProcessBuilder("sh", "-c", "until [ -e $0.go ]; do sleep 0.1; done", job).start();
   }
 
   private static void note(String text) throws IOException {
