@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.port.LevelMark;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.format.FormatLevel;
 import java.nio.ByteBuffer;
@@ -35,6 +36,17 @@ final class ClusterFormatTest {
     assertThat(format.tryRaiseLevelFor(NEWER)).isTrue();
     format.membersAre(OTHERS, Map.of());
     assertThat(format.tryRaiseLevelFor(NEWER)).isTrue();
+  }
+
+  @Test
+  void theMarkOfThisReleaseWaitsForAMemberOfTheLastOne() {
+    var real = new ClusterFormat();
+    real.membersAre(OTHERS, Map.of("a", 8, "c", 7));
+    assertThat(real.tryRaiseLevelFor(LevelMark.ENTRY)).isFalse();
+
+    real.membersAre(OTHERS, Map.of("a", 8, "c", 8));
+    assertThat(real.tryRaiseLevelFor(LevelMark.ENTRY)).isTrue();
+    assertThat(LevelMark.ENTRY.key()).isEqualTo(Integer.toString(FormatLevel.NEWEST));
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.blipmq.core.admin.ResultDeletion;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.ClusterLevel;
 import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRounds;
@@ -80,6 +81,7 @@ final class Maintenance extends Timeout {
   protected void fire() {
     try {
       attempt(jumps::round);
+      attemptWriting(() -> ClusterLevel.isReached(registry));
       attempt(registry.dedup()::expire);
       attemptWriting(registry.dedup()::markIfDue);
       // Expired messages keep their topics, so they must go before new topics are refused.

@@ -36,6 +36,7 @@ public final class MemoryLog implements MessageLog {
   private volatile BiConsumer<LogRecord, Runnable> aroundAppend = (_, append) -> append.run();
   private volatile Predicate<LogRecord> unwanted = _ -> false;
   private volatile boolean checkpointDue;
+  private volatile boolean oldMember;
   private volatile long damagedOffset = -1;
   private volatile Executor readExecutor = Runnable::run;
   private int reads;
@@ -324,6 +325,16 @@ public final class MemoryLog implements MessageLog {
   public MemoryLog syncedOnlyWhenAwaited() {
     durability = Durability.SYNCED;
     return this;
+  }
+
+  /** Sets whether a member of the cluster has only the oldest format level, or is silent. */
+  public void hasOldMember(boolean has) {
+    oldMember = has;
+  }
+
+  @Override
+  public boolean supports(LogRecord record) {
+    return !oldMember;
   }
 
   /** Makes the log act as the log of a cluster. */

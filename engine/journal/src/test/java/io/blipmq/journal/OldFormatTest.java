@@ -58,6 +58,9 @@ final class OldFormatTest {
   /** Numbers between those of types that no record ever had. */
   private static final Set<Integer> NEVER_USED = Set.of(10, 11, 12);
 
+  /** The type that is read but no longer written, so only earlier folders have it. */
+  private static final int ONLY_READ = RecordDescriptor.SUBSCRIPTION_LIMITED;
+
   @TempDir private Path temp;
 
   @BeforeAll
@@ -90,8 +93,14 @@ final class OldFormatTest {
       used.add(type);
     }
     used.removeAll(NEVER_USED);
+    used.remove(ONLY_READ);
 
     assertThat(types(copy(thisVersion()))).isEqualTo(used);
+  }
+
+  @Test
+  void anEarlierFolderHasTheTypeThatIsOnlyRead() throws Exception {
+    assertThat(types(copy(RESOURCES.resolve("journal-1.8.38.7")))).contains(ONLY_READ);
   }
 
   private static Set<Integer> types(Path folder) throws IOException {

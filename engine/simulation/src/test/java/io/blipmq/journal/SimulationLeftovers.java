@@ -21,7 +21,14 @@ import java.util.Map;
 public final class SimulationLeftovers {
   /** The tables whose few rows a broker keeps for good. */
   private static final List<String> KEPT_TABLES =
-      List.of("clock", "epochs", "receipts", "delayed/canceled", "delayed/purged", "jobs/named");
+      List.of(
+          "clock",
+          "epochs",
+          "receipts",
+          "delayed/canceled",
+          "delayed/purged",
+          "jobs/named",
+          "cluster/levels");
 
   /** Longer than any delay, TTL or history, even on a clock that is a month behind. */
   private static final Duration LONG_TIME = Duration.ofDays(45);

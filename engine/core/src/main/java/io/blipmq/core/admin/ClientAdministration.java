@@ -3,6 +3,7 @@ package io.blipmq.core.admin;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
+import io.blipmq.core.registry.ClusterLevel;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.table.RetainedStore;
@@ -47,6 +48,11 @@ public final class ClientAdministration {
       new PendingChange(recorded, caller, Optional.of(event)).finish();
     }
     return changed;
+  }
+
+  /** Throws as {@link ClusterLevel#require} does, while an older node could become the leader. */
+  public void requireClusterLevel(String feature) {
+    ClusterLevel.require(registry, feature);
   }
 
   /**
