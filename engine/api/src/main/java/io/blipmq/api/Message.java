@@ -48,6 +48,7 @@ public final class Message {
   private final int length;
   private final @Nullable Object reference;
   private final @Nullable String key;
+  private final @Nullable String name;
   private final Headers headers;
   private final QoS qos;
   private final long ttlMillis;
@@ -72,8 +73,25 @@ public final class Message {
    */
   private record Wait(long delayMillis, long visibleMillis, boolean delivered) {}
 
+  /** Copies a message under another name. */
+  private Message(Message sent, @Nullable String name) {
+    array = sent.array;
+    start = sent.start;
+    length = sent.length;
+    reference = sent.reference;
+    key = sent.key;
+    this.name = name;
+    headers = sent.headers;
+    qos = sent.qos;
+    ttlMillis = sent.ttlMillis;
+    createdMillis = sent.createdMillis();
+    receivedMillis = sent.receivedMillis;
+    wait = sent.wait;
+  }
+
   /** Copies a message that is received again. */
   private Message(Message sent, long nowMillis) {
+    name = sent.name;
     array = sent.array;
     start = sent.start;
     length = sent.length;
@@ -94,6 +112,7 @@ public final class Message {
     length = builder.length;
     reference = builder.reference;
     key = builder.key;
+    name = builder.name;
     headers = builder.headers;
     qos = builder.qos;
     ttlMillis = builder.ttlMillis;
@@ -204,6 +223,22 @@ public final class Message {
   /** Returns the key, or null if there is none. Unlike {@link #key()}, this does not allocate. */
   public @Nullable String keyOrNull() {
     return key;
+  }
+
+  /**
+   * Returns the name to which the message was published, if a pattern topic stores it; otherwise
+   * null. This is for broker implementations: applications use {@link Delivery#topic}.
+   */
+  public @Nullable String nameOrNull() {
+    return name;
+  }
+
+  /**
+   * Returns this message with a {@linkplain #nameOrNull name}, or without one. This is for broker
+   * implementations: each publish replaces the name.
+   */
+  public Message named(@Nullable String name) {
+    return Objects.equals(name, this.name) ? this : new Message(this, name);
   }
 
   /** Returns the headers, which may be empty. */
@@ -337,7 +372,8 @@ public final class Message {
     int bytes = memoryBytes;
     if (bytes == 0) {
       int keyBytes = key == null ? 0 : Headers.textBytes(key);
-      bytes = OVERHEAD_BYTES + length + keyBytes + headers.memoryBytes();
+      int nameBytes = name == null ? 0 : Headers.textBytes(name);
+      bytes = OVERHEAD_BYTES + length + keyBytes + nameBytes + headers.memoryBytes();
       memoryBytes = bytes;
     }
     return bytes;
@@ -348,6 +384,7 @@ public final class Message {
     Builder builder = new Builder(array, start, length);
     builder.reference = reference;
     builder.key = key;
+    builder.name = name;
     builder.headers = headers;
     builder.qos = qos;
     builder.ttlMillis = ttlMillis;
@@ -385,6 +422,7 @@ public final class Message {
     private final int length;
     private @Nullable Object reference;
     private @Nullable String key;
+    private @Nullable String name;
     private Headers headers = Headers.empty();
     private QoS qos = QoS.AT_LEAST_ONCE;
     private long ttlMillis;
@@ -406,6 +444,12 @@ public final class Message {
      */
     public Builder key(@Nullable String key) {
       this.key = key;
+      return this;
+    }
+
+    /** Sets {@link Message#nameOrNull}. This is for broker implementations. */
+    public Builder name(@Nullable String name) {
+      this.name = name;
       return this;
     }
 

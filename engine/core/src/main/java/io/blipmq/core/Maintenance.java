@@ -99,6 +99,7 @@ final class Maintenance extends Timeout {
       attempt(this::reportTurnover);
       attemptWriting(registry.services().reads().paced()::round);
       attemptWriting(registry.expiry()::round);
+      attemptWriting(registry.handovers()::round);
       attempt(registry.deadLetters()::round);
       attempt(() -> registry.services().unwritten().round(registry.services().nanos()));
       attempt(noteActivity);

@@ -15,6 +15,7 @@ import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.registry.recovery.Checkpoint;
 import io.blipmq.core.registry.recovery.EngineNeeds;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -172,9 +173,10 @@ public final class Engine {
   /** Publishes without answering the log. */
   public Answer send(String topic, Message... messages) {
     Answer answer = new Answer();
-    broker
-        .topic(topic)
-        .publish(Publication.of(List.of(messages), Duration.ofSeconds(30).toNanos()), answer);
+    BrokerTopic to = broker.topic(topic);
+    to.publish(
+        Publication.of(to.label(topic, List.of(messages)), Duration.ofSeconds(30).toNanos()),
+        answer);
     return answer;
   }
 
@@ -256,7 +258,7 @@ public final class Engine {
               got.add(
                   new Got(
                       cursor.id(),
-                      cursor.topic(),
+                      cursor.topicOf(message),
                       cursor.partitionIndex(),
                       offset,
                       attempt,

@@ -252,7 +252,8 @@ final class FloodTest {
     unanswered++;
     at.broker()
         .topic("runs")
-        .publishScheduled(Publication.scheduled(Message.of("x".repeat(5 * SIZE))), new Answer());
+        .publishScheduled(
+            "runs", Publication.scheduled(Message.of("x".repeat(5 * SIZE))), new Answer());
     awaitAnswers();
     assertThat(refusals).isEmpty();
   }

@@ -33,6 +33,7 @@ public final class PublishedTopics {
   /** The most recent topic, and the permissions that it was checked against. */
   private @Nullable BrokerTopic last;
 
+  private @Nullable String lastName;
   private @Nullable Access lastAccess;
 
   public PublishedTopics(Channel channel, GatewayServices services, ClientConnection client) {
@@ -42,7 +43,7 @@ public final class PublishedTopics {
   }
 
   /**
-   * Returns a topic to publish to.
+   * Returns a topic to publish to, which must {@linkplain BrokerTopic#label label} the messages.
    *
    * @throws io.blipmq.api.BlipException.ShuttingDown if the server is shutting down
    * @throws io.blipmq.api.BlipException.NotPermitted if the client may not publish there
@@ -55,7 +56,7 @@ public final class PublishedTopics {
   /** Like {@link #topic}, for a protocol whose clients never resend a refused publish. */
   public BrokerTopic topicEvenInShutdown(String name, Access access) {
     BrokerTopic known = recent(name, access);
-    return known != null ? known : use(checked(access).topicToPublish(name));
+    return known != null ? known : use(name, checked(access).topicToPublish(name));
   }
 
   /**
@@ -74,7 +75,7 @@ public final class PublishedTopics {
       return known;
     }
     BrokerTopic found = checked(access).topicUnlessLight(name);
-    return found == null ? null : use(found);
+    return found == null ? null : use(name, found);
   }
 
   /** Counts a publish, and returns its topic if that was the last one too. */
@@ -85,7 +86,7 @@ public final class PublishedTopics {
       lastAccess = access;
     }
     BrokerTopic known = last;
-    return known == null || known.deleted() || !known.name().equals(name) ? null : known;
+    return known == null || !name.equals(lastName) || known.isOutdated() ? null : known;
   }
 
   /** Returns the broker as this client may use it. */
@@ -93,7 +94,8 @@ public final class PublishedTopics {
     return RemoteCaller.broker(services, access, client);
   }
 
-  private BrokerTopic use(BrokerTopic topic) {
+  private BrokerTopic use(String name, BrokerTopic topic) {
+    lastName = name;
     add(topic);
     last = topic;
     return topic;

@@ -16,6 +16,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -237,7 +238,8 @@ public abstract class StreamConnection extends Connection {
    * @param refused gets the error, or an empty value if the message was accepted
    */
   public final void publish(
-      BrokerTopic topic, Message message, Consumer<Optional<ErrorCode>> refused) {
+      BrokerTopic topic, Message sent, Consumer<Optional<ErrorCode>> refused) {
+    Message message = topic.label(Objects.requireNonNull(lastName), sent);
     int limit = services().limits().maxMessageBytes();
     if (message.size() > limit) {
       String text =

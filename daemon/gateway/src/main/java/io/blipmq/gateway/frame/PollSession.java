@@ -84,7 +84,7 @@ final class PollSession implements FrameSession {
           "payload too large: " + message.size() + " bytes, limit " + limit);
     }
     BrokerTopic topic = connection.published().topic(frame.topic(), connection.access());
-    answers.batch(topic, message, new Answer(correlationId, bytes));
+    answers.batch(topic, topic.label(frame.topic(), message), new Answer(correlationId, bytes));
   }
 
   /** Writes a NACK if the publish failed, and nothing otherwise. */

@@ -57,7 +57,7 @@ final class PollSubscription implements DeliverySink {
         qos == QoS.AT_LEAST_ONCE
             ? ((long) partition << PARTITION_SHIFT) | ((offset + 1) & OFFSET_MASK)
             : pollId;
-    PollFrameCodec.publish(outbound.buffer(), id, qos, cursor.topic(), message);
+    PollFrameCodec.publish(outbound.buffer(), id, qos, cursor.topicOf(message), message);
     return true;
   }
 

@@ -65,10 +65,13 @@ final class PublishRequests {
           && (unanswered || header.sequence() == 0)) {
         answers.batchOptions(header.atLeast(), deadlineNanos(header), header.routing());
         batchWaits = inTurn;
-        answers.batch(topic, first, unanswered ? null : answer(correlationId, bytes, inTurn));
+        answers.batch(
+            topic,
+            topic.label(name, first),
+            unanswered ? null : answer(correlationId, bytes, inTurn));
         return;
       }
-      Publication batch = publication(header, messages);
+      Publication batch = publication(header, topic.label(name, messages));
       answers.publishBatch(topic, batch, header.unit(), answer(correlationId, bytes, inTurn));
     } catch (MalformedFrameException e) {
       answers.refuse(

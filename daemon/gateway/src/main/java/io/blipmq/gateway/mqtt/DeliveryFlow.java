@@ -256,9 +256,13 @@ final class DeliveryFlow {
         topic, shared, peer.access().reads(topic), peer.five() || peer.terms().bridge());
   }
 
-  /** Returns the route of a topic of a wide pattern, which has too many for a cache of its own. */
-  Route wideRoute(DeliverySource cursor) {
-    String topic = cursor.topic();
+  /**
+   * Returns the route of a name in a wide pattern or a pattern topic, which has too many for a
+   * cache of its own.
+   *
+   * @param many whether other sessions are likely to need the same route
+   */
+  Route wideRoute(String topic, boolean many) {
     Route known = sample;
     if (known == null) {
       sample = route(topic, null);
@@ -270,9 +274,7 @@ final class DeliveryFlow {
     }
     boolean mayRead = peer.access().reads(topic);
     // For a single session, a new route costs less than fetching an old one from memory.
-    return cursor.subscriptions() == 1
-        ? known.to(topic, mayRead)
-        : peer.hub().routes().like(known, topic, mayRead);
+    return many ? peer.hub().routes().like(known, topic, mayRead) : known.to(topic, mayRead);
   }
 
   // ---- delivering
@@ -354,19 +356,19 @@ final class DeliveryFlow {
       // New messages wait for the resends [MQTT-4.6.0-5].
       return false;
     }
-    if (feed == set && retained.goesFirst(cursor, offset)) {
+    if (feed == set && retained.goesFirst(cursor, offset, message)) {
       return false;
     }
     boolean taken = writeNew(feed, cursor, offset, settled, message);
     if (taken && feed == set) {
-      retained.written(cursor, offset);
+      retained.written(cursor, offset, message);
     }
     return taken;
   }
 
   private boolean writeNew(
       SessionFeed feed, DeliverySource cursor, long offset, boolean settled, Message message) {
-    Route route = feed.route(cursor);
+    Route route = feed.route(cursor, message);
     int qos = settled ? 0 : Math.min(MessageMapping.qos(message), route.qos());
     boolean sends =
         (route.permitted()

@@ -1,6 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
-import io.blipmq.core.registry.FilterShapes;
+import io.blipmq.core.topic.FilterShapes;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import java.util.ArrayList;
 import java.util.Collection;

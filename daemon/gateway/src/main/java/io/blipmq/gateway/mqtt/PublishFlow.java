@@ -147,15 +147,16 @@ final class PublishFlow {
               : topics.topicEvenInShutdown(topic, peer.access());
       // A retained message may later match a No Local subscription that does not exist yet.
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
-      Message message =
+      Message sent =
           peer.access()
               .sent(
                   MessageMapping.message(
                       publish, noLocal ? session.pseudonym : null, readMillis()));
       if (target == null) {
-        answers.batchLight(topics.checked(peer.access()), topic, message);
+        answers.batchLight(topics.checked(peer.access()), topic, sent);
         return;
       }
+      Message message = target.label(topic, sent);
       Answer answer = unanswered ? null : new Answer(publish, topic, !target.isSubscribed());
       if (answer == null || (incoming == null && !publish.retain())) {
         answers.batch(target, message, answer);

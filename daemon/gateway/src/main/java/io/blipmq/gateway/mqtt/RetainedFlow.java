@@ -80,14 +80,14 @@ final class RetainedFlow extends Mailbox.Letter {
   }
 
   /** Returns whether a retained message must be sent before the feed's message at this offset. */
-  boolean goesFirst(DeliverySource cursor, long offset) {
-    written(cursor, offset - 1);
+  boolean goesFirst(DeliverySource cursor, long offset, Message message) {
+    written(cursor, offset - 1, message);
     return announced > 0 || !session.walks.isEmpty();
   }
 
-  /** Releases the deferred messages up to an offset that the feed has passed. */
-  void written(DeliverySource cursor, long offset) {
-    List<Deferred> waiting = deferred.isEmpty() ? null : deferred.get(cursor.topic());
+  /** Releases those deferred for a message's topic, up to an offset that the feed has passed. */
+  void written(DeliverySource cursor, long offset, Message message) {
+    List<Deferred> waiting = deferred.isEmpty() ? null : deferred.get(cursor.topicOf(message));
     if (waiting == null) {
       return;
     }
@@ -95,11 +95,12 @@ final class RetainedFlow extends Mailbox.Letter {
       Deferred one = each.next();
       if (one.partition() == cursor.partitionIndex() && one.offset() <= offset) {
         each.remove();
-        session.walks.addLast(new RetainedWalk(one.granted(), cursor.topic(), one.message()));
+        session.walks.addLast(
+            new RetainedWalk(one.granted(), cursor.topicOf(message), one.message()));
       }
     }
     if (waiting.isEmpty()) {
-      deferred.remove(cursor.topic());
+      deferred.remove(cursor.topicOf(message));
     }
   }
 
@@ -168,7 +169,7 @@ final class RetainedFlow extends Mailbox.Letter {
     BrokerTopic found = peer.filters().findTopic(topic).orElse(null);
     return consumer == null || found == null
         ? null
-        : new ConsumerProgress(consumer).in(found, partition).orElse(null);
+        : new ConsumerProgress(consumer).in(found, partition, topic).orElse(null);
   }
 
   private void defer(String topic, Deferred one) {

@@ -102,9 +102,13 @@ final class SessionFeed extends Feed {
     }
   }
 
-  Route route(DeliverySource cursor) {
+  Route route(DeliverySource cursor, Message message) {
+    String name = message.nameOrNull();
+    if (name != null) {
+      return shared == null ? flow.wideRoute(name, false) : flow.route(name, shared);
+    }
     if (shared == null && cursor.id() >= DeliverySource.FIRST_SHARED_ID) {
-      return flow.wideRoute(cursor);
+      return flow.wideRoute(cursor.topic(), cursor.subscriptions() > 1);
     }
     IntObjectHashMap<Route> known = routes;
     if (known == null || known.size() > MAX_ROUTES) {

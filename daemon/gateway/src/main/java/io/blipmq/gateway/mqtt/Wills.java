@@ -305,7 +305,9 @@ final class Wills {
       var checked = RemoteCaller.detached(services, access(clientId, will));
       var target = checked.topicToPublish(topic);
       target.publish(
-          Publication.of(List.of(message)).withRetains(MessageMapping.retain(message)), listener);
+          Publication.of(List.of(target.label(topic, message)))
+              .withRetains(MessageMapping.retain(message)),
+          listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
       if (e.code() != ErrorCode.SHUTTING_DOWN) {

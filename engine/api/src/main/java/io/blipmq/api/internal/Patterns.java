@@ -4,6 +4,11 @@ package io.blipmq.api.internal;
 public final class Patterns {
   private Patterns() {}
 
+  /** Returns whether a text has a wildcard, which no name may have. */
+  public static boolean hasWildcard(String text) {
+    return text.indexOf('#') >= 0 || text.indexOf('+') >= 0;
+  }
+
   /** Returns whether some topic matches both patterns. */
   public static boolean overlap(String one, String other) {
     if (one.startsWith("$") != other.startsWith("$")) {
@@ -23,5 +28,35 @@ public final class Patterns {
       }
     }
     return true;
+  }
+
+  /** Returns whether the wider pattern matches every name that the other one matches. */
+  public static boolean covers(String wider, String pattern) {
+    if (wider.startsWith("$") != pattern.startsWith("$")) {
+      return false;
+    }
+    String[] wide = wider.split("/", -1);
+    String[] narrow = full(pattern).split("/", -1);
+    for (int i = 0; i < wide.length; i++) {
+      if (wide[i].equals("#")) {
+        return true;
+      }
+      if (i == narrow.length || narrow[i].equals("#")) {
+        return false;
+      }
+      if (!wide[i].equals("+") && !wide[i].equals(narrow[i])) {
+        return false;
+      }
+    }
+    return wide.length == narrow.length;
+  }
+
+  /** Rewrites a pattern so that it cannot match the empty text, which is not a topic name. */
+  private static String full(String pattern) {
+    return switch (pattern) {
+      case "#" -> "+/#";
+      case "/#" -> "/+/#";
+      default -> pattern;
+    };
   }
 }

@@ -85,7 +85,8 @@ public final class BrokerAccess {
   /** Publishes messages as one record to a topic's first partition. */
   public void publish(String topic, List<Message> messages, PublishListener listener) {
     BrokerTopic target = topicToPublish(topic);
-    target.publish(target.partitions().getFirst(), Publication.of(messages), listener);
+    target.publish(
+        target.partitions().getFirst(), Publication.of(target.label(topic, messages)), listener);
   }
 
   // ---- reading

@@ -30,13 +30,13 @@ public record ConsumerProgress(ConsumerState consumer) {
         .toList();
   }
 
-  /** Returns the progress in a partition; empty if the subscription does not read it. */
-  public Optional<Offsets> in(BrokerTopic topic, int partition) {
+  /** Returns the progress for a name in a partition; empty if the subscription does not read it. */
+  public Optional<Offsets> in(BrokerTopic topic, int partition, String name) {
     if (partition >= topic.partitions().size()) {
       return Optional.empty();
     }
     Partition found = topic.partitions().get(partition);
-    long next = consumer.subscription().positions().position(found);
+    long next = consumer.subscription().positions().position(found, name);
     return next < 0 ? Optional.empty() : Optional.of(new Offsets(next, found.visible()));
   }
 }

@@ -56,10 +56,10 @@ public final class FilterAccess {
     registry.locked(() -> registry.subscriptions().removeFilter(consumer.subscription(), filter));
   }
 
-  /** Returns a topic that the caller may read; creates none. */
+  /** Returns the topic that stores a name which the caller may read; creates none. */
   public Optional<BrokerTopic> findTopic(String topic) {
     checkRead(topic);
-    return Optional.ofNullable(registry.topics().find(topic));
+    return Optional.ofNullable(registry.topics().findStoring(topic));
   }
 
   /** Lazily lists the matching topics that have a retained message, in order. */

@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch may hold such <i>runs</i> for several partitions, which are published in order. It
  * first loads the memory of all of them, so that the processor waits for it only once.
  *
- * <p>The owner checks the client's permission first. It calls {@link #flush} before it handles any
- * other request of the client, and when it has read all its input.
+ * <p>The owner checks the client's permission first, and {@linkplain BrokerTopic#label labels} the
+ * messages. It calls {@link #flush} before it handles any other request of the client, and when it
+ * has read all its input.
  */
 public final class PublishBatcher {
   /** The connection that publishes. */
@@ -179,12 +180,15 @@ public final class PublishBatcher {
     }
   }
 
-  private void publishAwake(LightTopics light, String name, Message message) {
+  private void publishAwake(LightTopics light, String name, Message sent) {
+    Message message;
     Partition to;
     try {
-      to = light.awake(name).partition(message, routing);
+      BrokerTopic topic = light.awake(name);
+      message = topic.label(name, sent);
+      to = topic.partition(message, routing);
     } catch (BlipException e) {
-      owner.listenerFor(name, message).refused(e.code(), String.valueOf(e.getMessage()));
+      owner.listenerFor(name, sent).refused(e.code(), String.valueOf(e.getMessage()));
       owner.published();
       return;
     }
@@ -204,7 +208,11 @@ public final class PublishBatcher {
     for (int i = from; i < end; i++) {
       Message message = all.message(i);
       if (topic.publishAtOnce(to, message) < 0) {
-        publish(all.runs() > 1, to, List.of(message), owner.listenerFor(topic.name(), message));
+        publish(
+            all.runs() > 1,
+            to,
+            List.of(message),
+            owner.listenerFor(topic.nameOf(message), message));
       }
     }
   }
@@ -250,11 +258,13 @@ public final class PublishBatcher {
     }
     try {
       // A publish that has waited for other topics must not be refused for a deletion meanwhile.
-      Partition current =
-          hasWaited && to.topic().deleted()
-              ? to.topic().successor().partition(unit.getFirst(), routing)
-              : to;
-      current.topic().publish(current, publication(unit), listener);
+      if (hasWaited && to.topic().deleted()) {
+        String name = to.topic().nameOf(unit.getFirst());
+        BrokerTopic next = to.topic().successor(name);
+        next.publish(publication(next.label(name, unit)), listener);
+      } else {
+        to.topic().publish(to, publication(unit), listener);
+      }
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
     }

@@ -67,7 +67,7 @@ public final class RetainedScan {
     }
     RetainedStore.Value value = access.retained(topic);
     var found = access.findTopic(topic);
-    var live = found.flatMap(one -> progress.in(one, value.partition())).orElse(null);
+    var live = found.flatMap(one -> progress.in(one, value.partition(), topic)).orElse(null);
     if (live != null && value.offset() >= live.next() && value.offset() < live.end()) {
       return true;
     }

@@ -48,6 +48,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.schedule.Scheduler;
+import io.blipmq.core.topic.table.RetainedStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -223,7 +224,7 @@ public final class Administration
           expected.ifPresent(token -> DeletionScope.ofTopic(registry, name).check(token));
           BrokerTopic topic = registry.topics().require(name);
           // The value goes first, so that the confirmation of the deletion covers it.
-          if (registry.tables().retained().clear(name)) {
+          if (clearRetained(topic)) {
             ClientAdministration.rescan(registry, name);
           }
           List<Subscription> own = registry.subscriptions().of(name);
@@ -235,6 +236,21 @@ public final class Administration
     var reason = new BlipException.TopicNotFound("topic " + name + " was deleted");
     ended.forEach(subscription -> subscription.end(reason));
     topicChanged(true, "topic.deleted", name, Map.of());
+  }
+
+  /** Removes the values of the names that a topic stores; returns whether a subscriber had any. */
+  private boolean clearRetained(BrokerTopic topic) {
+    RetainedStore values = registry.tables().retained();
+    if (!topic.isPattern()) {
+      return values.clear(topic.name());
+    }
+    boolean any = false;
+    for (String name : values.matching(topic.name(), "").map(Map.Entry::getKey).toList()) {
+      if (registry.topics().patternOf(name) != null) {
+        any |= values.clear(name);
+      }
+    }
+    return any;
   }
 
   /** Returns what the deletion of a topic would take. */
@@ -362,7 +378,7 @@ public final class Administration
   public long ttlMillis(String topic, Message message) {
     return registry
         .topics()
-        .awake(topic)
+        .awakeStoring(topic)
         .map(one -> one.ttlMillis(message))
         .orElse(message.ttlMillis());
   }

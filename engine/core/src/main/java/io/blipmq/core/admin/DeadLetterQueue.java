@@ -201,8 +201,10 @@ final class DeadLetterQueue {
           new PurgedJobs(registry).forgetCopy(target, DeadLetters.jobId(letter), group);
           boolean outdated = isOutdated(topic, letter);
           Message copy =
-              DeadLetters.back(
-                  letter, offset, group, registry.services().millis(), outdated && !scans);
+              target.label(
+                  topic,
+                  DeadLetters.back(
+                      letter, offset, group, registry.services().millis(), outdated && !scans));
           Partition to = target.partition(copy, Routing.byKey());
           room.await(to, copy);
           turn.publish(to, copy, offset);

@@ -278,7 +278,7 @@ final class ArrivalMerge {
 
     @Override
     boolean isConfirmed() {
-      return cursor.position() < cursor.partition().visible();
+      return !cursor.isAtEnd();
     }
 
     @Override

@@ -54,8 +54,13 @@ public final class Backlog extends BacklogPosition {
     long now = 0;
     int taken = 0;
     ArrivalMerge.CursorHead head = cursor.head;
+    NameFilter names = cursor.names;
     while (taken < max && before(visible) && (head == null || walker.arrival() <= head.limit())) {
       Message message = walker.message();
+      if (names != null && message != null && !names.test(walker.offset, message)) {
+        passOverOthers(names, visible);
+        continue;
+      }
       long deadline = walker.deadlineNanos();
       if (deadline != 0 && now == 0) {
         now = subscription.services().nanos();
@@ -172,11 +177,14 @@ public final class Backlog extends BacklogPosition {
         && position < chunk.end()
         && chunk.deadline(position) == 0
         && chunk.has(position)
-        && !cursor.partition.isBehindMemory(chunk, pressure);
+        && !cursor.partition.isBehindMemory(cursor, chunk, pressure);
   }
 
   private static boolean fitsCapacity(Cursor cursor, long visible, int held) {
-    return visible - cursor.position + held <= cursor.subscription.settings().capacity();
+    NameFilter names = cursor.names;
+    long unread =
+        names == null ? visible - cursor.position : names.matches.countNoted(cursor.position);
+    return unread + held <= cursor.subscription.settings().capacity();
   }
 
   /** Returns the offset before which no message is kept for this cursor. */
@@ -187,6 +195,10 @@ public final class Backlog extends BacklogPosition {
 
   /** Applies the retention and the overflow policy. */
   void applyPolicies() {
+    NameFilter names = cursor.names;
+    if (names != null) {
+      skipOthers(partition.visible());
+    }
     long floor = floor();
     if (position() < floor) {
       // The retention does not end a running job.
@@ -205,7 +217,8 @@ public final class Backlog extends BacklogPosition {
       return;
     }
     if (settings.overflow() == OverflowPolicy.DROP_OLDEST) {
-      dropBelow = Math.max(dropBelow, visible - capacity);
+      long kept = names == null ? visible - capacity : names.matches.startOfLast(capacity);
+      dropBelow = Math.max(dropBelow, Math.min(visible, kept));
       holdOrDrop(dropBelow, 0);
     } else {
       holdOrDrop(visible, capacity);
@@ -258,6 +271,11 @@ public final class Backlog extends BacklogPosition {
       long deadline = walker.deadlineNanos();
       if (message == null && readsLog()) {
         cursor.passOverGap(walker.offset, ++walker.offset);
+        continue;
+      }
+      NameFilter names = cursor.names;
+      if (names != null && message != null && !names.test(walker.offset, message)) {
+        passOverOthers(names, visible);
         continue;
       }
       boolean ended = (deadline != 0 && now >= deadline) || isSettledAhead();
@@ -322,10 +340,15 @@ public final class Backlog extends BacklogPosition {
   }
 
   private void retire(long from, long to) {
-    if (from < to) {
+    long own = from < to ? cursor.countOwn(from, to) : 0;
+    if (own == 0 && from < to) {
+      cursor.passOverOthers(from, to);
+    } else if (own > 0) {
       if (readsLog()) {
         // After a restart, messages ahead of the position may be settled.
-        cursor.counters().countDropped(DropReason.RETENTION, cursor.settled().missing(from, to));
+        cursor
+            .counters()
+            .countDropped(DropReason.RETENTION, Math.min(own, cursor.settled().missing(from, to)));
       }
       cursor.end(from, to, Outcome.RETENTION);
     }

@@ -120,6 +120,7 @@ public abstract class BacklogPosition {
   /** Returns whether a message can be read now. */
   boolean hasMore() {
     long visible = partition.visible();
+    skipOthers(visible);
     if (cursor.position >= visible) {
       return false;
     }
@@ -132,6 +133,7 @@ public abstract class BacklogPosition {
    * Arranges for the cursor to become ready when there is more; returns true if there already is.
    */
   boolean awaitMore() {
+    skipOthers(partition.visible());
     BacklogReader reader = backlog;
     if (reader == null) {
       return partition.await(cursor, cursor.position, indexedPrefix(cursor));
@@ -155,7 +157,11 @@ public abstract class BacklogPosition {
   private static @Nullable RequiredPrefix indexedPrefix(Cursor cursor) {
     Subscription owner = cursor.subscription;
     RequiredPrefix prefix = owner.filter.current().requiredPrefix();
-    if (prefix == null || owner.named() || cursor.keepsSettled || cursor.head != null) {
+    if (prefix == null
+        || cursor.names != null
+        || owner.named()
+        || cursor.keepsSettled
+        || cursor.head != null) {
       return null;
     }
     SubscriberState subscriber = owner.subscriber;
@@ -167,6 +173,10 @@ public abstract class BacklogPosition {
 
   /** Moves a cursor past the messages that did not wake it, because its filter rejects them. */
   static void skipRejected(Cursor cursor) {
+    NameFilter names = cursor.names;
+    if (names != null) {
+      names.skipInMemory();
+    }
     RequiredPrefix prefix = indexedPrefix(cursor);
     if (prefix != null && cursor.chunk != null) {
       long end = cursor.partition.rejectedEnd(cursor, prefix, cursor.position);
@@ -174,6 +184,42 @@ public abstract class BacklogPosition {
         cursor.visit(awake -> awake.backlog().passOverRejected(end));
       }
     }
+  }
+
+  /** Moves to the first offset that may have one of the cursor's names, or to an end before it. */
+  void skipOthers(long visible) {
+    NameFilter names = cursor.names;
+    if (names == null || subscription.journal().isRecovering()) {
+      return;
+    }
+    long own = Math.min(visible, names.matches.next(walker.offset));
+    boolean moves = own > walker.offset;
+    if (moves) {
+      jumpOverOthers(own);
+      commit();
+    }
+    BacklogReader reader = backlog;
+    if (reader != null && (moves || own == visible) && !reader.has(own)) {
+      partition.placeInMemory(own).ifPresentOrElse(this::continueAt, reader::overtaken);
+    }
+  }
+
+  /** Passes over the walker's message, which has another name, and over those that follow it. */
+  void passOverOthers(NameFilter names, long visible) {
+    long own = Math.min(visible, names.matches.next(walker.offset + 1));
+    for (long end = Math.min(visible, walker.chunk.end()); own < end; own++) {
+      Message message = walker.chunk.message(own);
+      if (message == null || names.test(own, message)) {
+        break;
+      }
+    }
+    jumpOverOthers(own);
+  }
+
+  private void jumpOverOthers(long to) {
+    cursor.passOverOthers(walker.offset, to);
+    walker.offset = to;
+    walker.toLast();
   }
 
   void passOverRejected(long end) {
@@ -202,6 +248,7 @@ public abstract class BacklogPosition {
     long visible;
     do {
       visible = partition.visible();
+      skipOthers(visible);
       boolean there = cursor.position < visible && before(visible);
       commit();
       if (there) {
@@ -349,7 +396,7 @@ public abstract class BacklogPosition {
       commit();
       return;
     }
-    if (partition.isBehindMemory(walker.chunk, pressure)) {
+    if (partition.isBehindMemory(cursor, walker.chunk, pressure)) {
       var head = new BacklogHead(cursor);
       noteHead(head);
       moveTo(new ReadPosition(null, walker.offset, notBeforeMillis), head);

@@ -68,6 +68,9 @@ public final class Cursor extends PartitionReader
   /** The offset to be read next. */
   volatile long position;
 
+  /** Null unless the cursor reads only some names of a pattern topic. Any thread may read it. */
+  volatile @Nullable NameFilter names;
+
   /** Null until an attempt or a delivery is stored. */
   @Nullable AttemptTable attempts;
 
@@ -148,6 +151,11 @@ public final class Cursor extends PartitionReader
   @Override
   public String topic() {
     return topic.name();
+  }
+
+  @Override
+  public String topicOf(Message message) {
+    return topic.nameOf(message);
   }
 
   @Override
@@ -236,7 +244,38 @@ public final class Cursor extends PartitionReader
     }
     return offset < parts().recoveredEnd && settled().contains(offset)
         ? Outcome.FILTERED
-        : DropRules.ofMessage(this, message, storedAttempts(offset) != null);
+        : DropRules.ofMessage(this, offset, message, storedAttempts(offset) != null);
+  }
+
+  /** Returns whether a message has one of the names that the cursor reads. */
+  public boolean readsNameOf(long offset, Message message) {
+    NameFilter filter = names;
+    return filter == null || filter.test(offset, message);
+  }
+
+  /** Returns the first unread offset that may have such a name; beyond the end if none has. */
+  long nextOwn() {
+    NameFilter filter = names;
+    return filter == null ? position : filter.matches.next(position);
+  }
+
+  /** Returns whether no visible message is left to read. */
+  boolean isAtEnd() {
+    long visible = partition.visible();
+    return nextOwn() >= visible;
+  }
+
+  /** Returns an upper bound for the cursor's own messages in a range. The end is exclusive. */
+  long countOwn(long from, long to) {
+    NameFilter filter = names;
+    return filter == null ? to - from : filter.matches.count(from, to);
+  }
+
+  /** Settles unread messages of names that the cursor does not read; see {@link NameFilter}. */
+  void passOverOthers(long from, long to) {
+    if (keepsSettled) {
+      ledger().add(from, to);
+    }
   }
 
   /** See {@link AttemptTable#generation}. */
@@ -498,6 +537,11 @@ public final class Cursor extends PartitionReader
    * Skips offsets without messages: they were never journaled and have left memory, or are lost.
    */
   void passOverGap(long from, long to) {
+    NameFilter filter = names;
+    if (filter != null && filter.isHoleOfOthers(from, to)) {
+      passOverOthers(from, to);
+      return;
+    }
     long overflowEnd = isPassive() ? from : Math.clamp(partition.overflowEnd(), from, to);
     if (overflowEnd > from) {
       passOverGap(from, overflowEnd, DropReason.CAPACITY, Outcome.CAPACITY);
@@ -508,7 +552,7 @@ public final class Cursor extends PartitionReader
   }
 
   private void passOverGap(long from, long to, DropReason reason, Outcome outcome) {
-    long missing = settled().missing(from, to);
+    long missing = Math.min(settled().missing(from, to), countOwn(from, to));
     long lost = Math.min(missing, partition.countLost(from, to));
     if (lost > 0) {
       counters().lost(from, to, lost);
@@ -577,7 +621,9 @@ public final class Cursor extends PartitionReader
   long unread() {
     Chunk memory = chunk;
     long left = partition.visible() - position;
-    return Math.max(0, memory == null ? left : partition.count() - memory.countAt(position));
+    long all = Math.max(0, memory == null ? left : partition.count() - memory.countAt(position));
+    NameFilter filter = names;
+    return filter == null ? all : Math.min(all, filter.matches.count(position));
   }
 
   /** Returns the offset below which everything is settled. */
@@ -672,6 +718,7 @@ public final class Cursor extends PartitionReader
   protected void purged() {
     subscription.lock.run(() -> {
       if (!hasEnded()) {
+        BacklogPosition.skipRejected(this);
         new RangeSettlement(this).passOverPurged();
       }
     });
@@ -712,7 +759,7 @@ public final class Cursor extends PartitionReader
 
   @Override
   protected long start() {
-    return deadLetters && !subscription.named() ? Long.MAX_VALUE : start;
+    return names != null || (deadLetters && !subscription.named()) ? Long.MAX_VALUE : start;
   }
 
   @Override
@@ -765,7 +812,8 @@ public final class Cursor extends PartitionReader
   @Override
   protected long publisherLimit() {
     SubscriptionSettings subscriptionSettings = subscription.settings();
-    return subscriptionSettings.holdsPublishersBack()
+    // A reader of some names must not hold back the publishers of the others.
+    return subscriptionSettings.holdsPublishersBack() && names == null
         ? subscriptionSettings.capacity()
         : Long.MAX_VALUE;
   }

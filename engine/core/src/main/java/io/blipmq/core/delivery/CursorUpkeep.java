@@ -25,6 +25,10 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
       subscription.lock.leave(subscription::returnIdleCursors);
     }
     BacklogPosition.skipRejected(cursor);
+    NameFilter names = cursor.names;
+    if (names != null && !subscription.journal().isRecovering()) {
+      names.maintain();
+    }
     if (cursor.isAwake()) {
       CursorParts parts = cursor.parts();
       boolean busy = parts.polled && pressure != MemoryPressure.OUT;

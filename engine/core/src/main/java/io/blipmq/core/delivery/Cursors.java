@@ -34,6 +34,10 @@ final class Cursors {
   private final ArrayList<Cursor> cursors = new ArrayList<>();
   private IdentityHashMap<Partition, Cursor> byPartition = new IdentityHashMap<>(1);
   final AwakeCursors awake;
+
+  /** The cursors in pattern topics. */
+  private final List<Cursor> inPatterns = new ArrayList<>(0);
+
   private int last;
 
   /** The most cursors since the collections last shrank. */
@@ -76,8 +80,22 @@ final class Cursors {
     cursors.add(~indexOf(id), cursor);
     peak = Math.max(peak, cursors.size());
     byPartition.put(partition, cursor);
+    if (partition.topic().isPattern()) {
+      inPatterns.add(cursor);
+      NameFilter.install(cursor);
+    }
     charge(1);
     return cursor;
+  }
+
+  /** Applies a filter that the subscription has gained or lost to the cursors in pattern topics. */
+  void filterChanged(String filter, boolean added) {
+    List.copyOf(inPatterns).forEach(cursor -> NameFilter.changed(cursor, filter, added));
+  }
+
+  /** Returns whether a cursor reads only some names of its topic. */
+  boolean filtersNames() {
+    return inPatterns.stream().anyMatch(cursor -> cursor.names != null);
   }
 
   long lag() {
@@ -100,6 +118,15 @@ final class Cursors {
             .map(subscription::cursor)
             .filter(Objects::nonNull)
             .toList();
+    if (!own.isEmpty() && !own.getFirst().topic().equals(topic)) {
+      if (!topic.equals(subscription.pattern())) {
+        throw new BlipException.InvalidRequest(
+            "the offsets of %s belong to topic %s, so a commit would settle its other names too;"
+                    .formatted(topic, own.getFirst().topic())
+                + " commit to that topic, or acknowledge each message");
+      }
+      topic = own.getFirst().topic();
+    }
     List<Cursor> found = new ArrayList<>(1);
     // A topic that is being deleted has no name in the registry any more.
     for (Cursor cursor : own.isEmpty() ? cursors : own) {
@@ -124,6 +151,9 @@ final class Cursors {
       return;
     }
     cursors.remove(indexOf(cursor.id()));
+    if (cursor.brokerTopic().isPattern()) {
+      inPatterns.remove(cursor);
+    }
     if (!released) {
       charge(-1);
     }
@@ -211,7 +241,7 @@ final class Cursors {
   }
 
   @Nullable Cursor of(String topic, int partition) {
-    if (cursors.size() > 1) {
+    if (cursors.size() > 1 || !inPatterns.isEmpty()) {
       List<Partition> all = subscription.partitionsOf(topic);
       Cursor found = partition >= 0 && partition < all.size() ? of(all.get(partition)) : null;
       if (found != null) {

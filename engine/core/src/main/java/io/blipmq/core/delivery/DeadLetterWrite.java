@@ -19,9 +19,9 @@ record DeadLetterWrite(UnackedMessage entry, CompletableFuture<Void> stored)
     Cursor cursor = entry.cursor;
     Subscription subscription = cursor.subscription;
     String owner = DeadLetters.owner(subscription);
+    String name = cursor.topicOf(entry.message);
     var origin =
-        new DeadLetters.Origin(
-            cursor.topic(), cursor.partitionIndex(), entry.offset, owner, entry.attempt);
+        new DeadLetters.Origin(name, cursor.partitionIndex(), entry.offset, owner, entry.attempt);
     Message letter =
         DeadLetters.letter(
             entry.message,
@@ -29,7 +29,7 @@ record DeadLetterWrite(UnackedMessage entry, CompletableFuture<Void> stored)
             cause,
             detail,
             subscription.services().environment().wall().instant());
-    String topic = DeadLetters.topic(cursor.topic(), owner);
+    String topic = DeadLetters.topic(name, owner);
     var write = new DeadLetterWrite(entry, new CompletableFuture<>());
     subscription.lock.later(() -> subscription.deadLetters.send(topic, letter, write));
     return write.stored;

@@ -149,7 +149,7 @@ public final class DeadLetters {
           headers(
               headers, JobId.HEADER, JobId.of(message, origin.partition(), origin.offset()).text());
     }
-    return message.toBuilder().headers(headers).ttlMillis(0).delayMillis(0).build();
+    return message.toBuilder().name(null).headers(headers).ttlMillis(0).delayMillis(0).build();
   }
 
   /**

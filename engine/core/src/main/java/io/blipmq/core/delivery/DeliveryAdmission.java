@@ -249,7 +249,7 @@ final class DeliveryAdmission {
     if (deferred != null && (deferred.isReading() || deferred.hasDue())) {
       return deferred.isReading() ? Refusal.JOURNAL : Refusal.MEMORY;
     }
-    if (cursor.position() < cursor.partition().visible()) {
+    if (!cursor.isAtEnd()) {
       return Objects.requireNonNullElse(ofReading(cursor), Refusal.JOURNAL);
     }
     return ofWaiting(cursor);

@@ -63,7 +63,7 @@ final class DropRules {
     if (offset < cursor.partition().purged()) {
       return Outcome.PURGED;
     }
-    Outcome unwanted = message == null ? null : ofMessage(cursor, message, delivered);
+    Outcome unwanted = message == null ? null : ofMessage(cursor, offset, message, delivered);
     if (unwanted != null) {
       return unwanted;
     }
@@ -76,8 +76,10 @@ final class DropRules {
    * message whose TTL has not ended, because a cancellation and a purge settle unread messages at
    * once. So it must be fast.
    */
-  static @Nullable Outcome ofMessage(Cursor cursor, Message message, boolean delivered) {
-    return delivered || cursor.subscription.wants(cursor, message) ? null : Outcome.FILTERED;
+  static @Nullable Outcome ofMessage(
+      Cursor cursor, long offset, Message message, boolean delivered) {
+    boolean wanted = delivered || cursor.subscription.wants(cursor, message);
+    return wanted && cursor.readsNameOf(offset, message) ? null : Outcome.FILTERED;
   }
 
   /**

@@ -262,13 +262,17 @@ final class GapDetector {
 
   /** Judges a purge, before it moves the cursor. */
   void purged(Cursor cursor, long end) {
-    add(missed(cursor, cursor.position(), end), PURGED);
+    if (cursor.nextOwn() < end) {
+      add(missed(cursor, cursor.position(), end), PURGED);
+    }
   }
 
   /** Judges the deletion of a topic. A subscription of that topic alone ends with an error. */
   void topicDeleted(Cursor cursor) {
     boolean hadHole = holes != null && holes.remove(cursor) != null;
-    if ((hadHole || cursor.lag() > 0) && !cursor.topic().equals(subscription.pattern())) {
+    boolean ends =
+        cursor.topic().equals(subscription.pattern()) && !cursor.brokerTopic().isPattern();
+    if ((hadHole || cursor.lag() > 0) && !ends) {
       long end = cursor.partition().visible();
       boolean unread = cursor.position() < end && !mayHaveGot(cursor.partition(), end);
       add(unread ? Missed.CERTAIN : Missed.POSSIBLE, "topic " + cursor.topic() + " was deleted");
@@ -297,7 +301,10 @@ final class GapDetector {
   /** Adds a gap whose messages are unknown, so that a filter may have rejected all of them. */
   void add(Missed missed, String reason) {
     if (missed != Missed.NONE) {
-      boolean certain = missed == Missed.CERTAIN && subscription.identity().filter().isEmpty();
+      boolean certain =
+          missed == Missed.CERTAIN
+              && subscription.identity().filter().isEmpty()
+              && !subscription.cursors.filtersNames();
       add(certain ? Gap.certain(reason) : Gap.possible(reason));
     }
   }

@@ -42,7 +42,7 @@ public final class Lease {
   }
 
   public String topic() {
-    return cursor.topic();
+    return cursor.topicOf(message);
   }
 
   /** Returns the id of the message's topic, as used in the journal. */

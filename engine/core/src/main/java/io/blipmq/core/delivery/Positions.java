@@ -46,14 +46,23 @@ public final class Positions {
     });
   }
 
+  /** Like {@link #position(Partition)}, for one of the names that the partition stores. */
+  public long position(Partition partition, String name) {
+    return lock.call(() -> {
+      Cursor cursor = cursors.of(partition);
+      NameFilter names = cursor == null ? null : cursor.names;
+      long since = names == null ? -1 : names.since(name);
+      return since == Long.MAX_VALUE ? -1 : Math.max(since, position(partition));
+    });
+  }
+
   /** Returns whether the subscription has read all messages of its topics. */
   public boolean isCaughtUp() {
     return lock.call(() -> {
       ArrivalMerge merge = subscription.dispatcher.merge();
       return merge != null
           ? merge.isEmpty()
-          : cursors.all().stream().allMatch(one -> one.position() >= one.partition().visible())
-              && subscription.resting.lag() == 0;
+          : cursors.all().stream().allMatch(Cursor::isAtEnd) && subscription.resting.lag() == 0;
     });
   }
 

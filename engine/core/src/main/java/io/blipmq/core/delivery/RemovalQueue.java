@@ -87,10 +87,10 @@ public final class RemovalQueue extends Timeout {
         boolean taken = sink.accept(cursor, offset, attempt, qos, message);
         if (taken && RetainedTopics.isChange(message)) {
           if (Cursor.wasRead(cursor, offset) && message.size() > 0) {
-            ended(cursor.topic(), message, null);
+            ended(cursor.topicOf(message), message, null);
           }
           if (message.isDelayed()) {
-            delayed.put(cursor.topic(), message);
+            delayed.put(cursor.topicOf(message), message);
           }
         }
         return taken;

@@ -386,7 +386,7 @@ public final class SubscriberState {
       return 0;
     }
     long unconfirmed = cursor.partition().awaitArrival(cursor, cursor.position());
-    if (cursor.position() >= cursor.partition().visible()) {
+    if (cursor.isAtEnd()) {
       return confirmedOnly ? ArrivalClock.NONE : unconfirmed;
     }
     long next = cursor.backlog().readableArrival();
@@ -465,8 +465,7 @@ public final class SubscriberState {
 
   /** A cursor can reach its end without a delivery, and so without the dispatcher's signal. */
   void signalIfAtEnd(Cursor cursor) {
-    if ((awaited != NOT_AWAITED || gaps.hasHolesToJudge())
-        && cursor.position() >= cursor.partition().visible()) {
+    if ((awaited != NOT_AWAITED || gaps.hasHolesToJudge()) && cursor.isAtEnd()) {
       signal();
     }
   }

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -93,6 +94,10 @@ public final class Subscription {
   private final Function<String, List<Partition>> topics;
 
   private List<Integer> partitions = List.of();
+
+  /** A live view of its topic or pattern, or of the filters that its session has added. */
+  private volatile Set<String> filters = Set.of();
+
   @Nullable BlipException ended;
 
   /** Creates a subscription without cursors and consumers. {@code topics} must take no lock. */
@@ -321,7 +326,7 @@ public final class Subscription {
     return cursor == null ? 0 : cursor.id();
   }
 
-  /** Returns the partitions of a topic, whether or not it reads them. */
+  /** Returns the partitions that store a name, whether or not it reads them. */
   List<Partition> partitionsOf(String topic) {
     return topics.apply(topic);
   }
@@ -443,6 +448,20 @@ public final class Subscription {
     lock.run(() -> {
       if (journal.isRecorded(listener)) {
         lock.later(listener::recorded);
+      }
+    });
+  }
+
+  Set<String> filters() {
+    return filters;
+  }
+
+  /** Notes that its filters, of which it keeps the view, have gained or lost one. */
+  public void filterChanged(Set<String> all, String filter) {
+    filters = all;
+    lock.run(() -> {
+      if (ended == null) {
+        cursors.filterChanged(filter, all.contains(filter));
       }
     });
   }

@@ -416,12 +416,12 @@ final class EmbeddedConsumer extends ReceiveQueue
       return false;
     }
     wanted--;
+    String name = cursor.topicOf(message);
     if (retained != null) {
-      retained.saw(cursor.topic(), message, false);
+      retained.saw(name, message, false);
     }
-    cancelSignals.delivered(cursor.topic(), cursor.partitionIndex(), offset, attempt);
-    Delivery delivery =
-        new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message, this);
+    cancelSignals.delivered(name, cursor.partitionIndex(), offset, attempt);
+    Delivery delivery = new Delivery(name, cursor.partitionIndex(), offset, attempt, message, this);
     buffer.add(delivery);
     if (settled) {
       atMostOnceTaken++;
@@ -501,7 +501,7 @@ final class EmbeddedConsumer extends ReceiveQueue
           delivery.offset() == offset
               && !delivery.isRetained()
               && delivery.partition() == cursor.partitionIndex()
-              && delivery.topic().equals(cursor.topic()));
+              && delivery.topic().equals(cursor.topicOf(delivery.message())));
     }
   }
 

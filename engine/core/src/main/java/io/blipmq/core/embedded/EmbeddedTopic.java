@@ -87,10 +87,10 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
 
   @Override
   public Confirmation publish(Message given) throws InterruptedException {
-    Message message = given.forPublishing();
-    checkMayConfirm(message);
-    slowReaders.await(name, message, deadlineNanos);
+    checkMayConfirm(given);
+    slowReaders.await(name, given, deadlineNanos);
     BrokerTopic topic = handle();
+    Message message = topic.label(name, given.forPublishing());
     Partition partition = topic.partition(message, routing);
     long offset = topic.publishAtOnce(partition, message);
     if (offset >= 0) {
@@ -174,7 +174,8 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
   private void publish(List<Message> messages, long waitNanos, Answer<?> answer) {
     answer.publishing = Thread.currentThread();
     try {
-      handle().publish(publication(messages, waitNanos), answer);
+      BrokerTopic topic = handle();
+      topic.publish(publication(topic.label(name, messages), waitNanos), answer);
     } catch (BlipException e) {
       answer.refused(e.code(), String.valueOf(e.getMessage()));
     }
@@ -188,7 +189,7 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
   private BrokerTopic handle() {
     broker.refuseIfDraining();
     BrokerTopic topic = known;
-    if (topic == null || topic.deleted()) {
+    if (topic == null || topic.isOutdated()) {
       topic = broker.topic(name);
       topic.publishers().program();
       known = topic;

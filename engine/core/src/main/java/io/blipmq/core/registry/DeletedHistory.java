@@ -35,7 +35,9 @@ final class DeletedHistory {
     int slash = topic.indexOf('/');
     Note note =
         notes.computeIfAbsent(slash < 0 ? topic : topic.substring(0, slash), _ -> new Note(topic));
-    if (!TopicName.matches(note.pattern, topic)) {
+    if (Patterns.hasWildcard(topic)
+        ? !Patterns.covers(note.pattern, topic)
+        : !TopicName.matches(note.pattern, topic)) {
       note.pattern = widened(note.pattern, topic);
     }
     note.newestMillis = Math.max(note.newestMillis, newestMillis);

@@ -1,6 +1,8 @@
 package io.blipmq.core.registry;
 
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.topic.FilterShapes;
 import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.Comparator;
 import java.util.List;
@@ -9,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Finds the subscriptions that read a topic. Each subscription has a set of filters: its own topic
@@ -61,6 +64,7 @@ final class FilterIndex {
       readers.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
       shapes.add(filter);
       version++;
+      subscription.filterChanged(of(subscription), filter);
     }
     return added;
   }
@@ -71,12 +75,17 @@ final class FilterIndex {
     if (left == null || !left.remove(filter)) {
       return false;
     }
+    unindex(subscription, filter);
+    subscription.filterChanged(left, filter);
+    return true;
+  }
+
+  private void unindex(Subscription subscription, String filter) {
     budget.state().take(-bytes(filter), subscription.identity().passive());
     shapes.remove(filter);
     version++;
     remove(readers, subscription, filter);
     remove(sharing, subscription, filter);
-    return true;
   }
 
   private static void remove(
@@ -98,13 +107,23 @@ final class FilterIndex {
 
   /** Returns the subscription's filters that match a topic, and that no tail serves. */
   List<String> withCursors(Subscription subscription, String topic) {
-    return shapes.candidates(topic).stream()
-        .filter(filter -> readers.getOrDefault(filter, Set.of()).contains(subscription))
-        .toList();
+    return matching(subscription, topic).filter(one -> hasCursors(subscription, one)).toList();
   }
 
   boolean readsWithCursors(Subscription subscription, String topic) {
-    return !withCursors(subscription, topic).isEmpty();
+    return matching(subscription, topic).anyMatch(one -> hasCursors(subscription, one));
+  }
+
+  private boolean hasCursors(Subscription subscription, String filter) {
+    return readers.getOrDefault(filter, Set.of()).contains(subscription);
+  }
+
+  /** Returns the subscription's filters that match a topic, or overlap a pattern topic. */
+  private Stream<String> matching(Subscription subscription, String topic) {
+    Set<String> own = of(subscription);
+    return Patterns.hasWildcard(topic)
+        ? own.stream().filter(filter -> Patterns.overlap(filter, topic))
+        : shapes.candidates(topic).stream().filter(own::contains);
   }
 
   /** Whether a subscription has this very filter, and no tail serves it. */
@@ -114,13 +133,13 @@ final class FilterIndex {
 
   /** Removes all filters of a subscription. */
   void forget(Subscription subscription) {
-    Set.copyOf(of(subscription)).forEach(filter -> remove(subscription, filter));
+    Set.copyOf(of(subscription)).forEach(filter -> unindex(subscription, filter));
     filters.remove(subscription);
   }
 
   /** Whether one of the subscription's filters matches the topic. */
   boolean reads(Subscription subscription, String topic) {
-    return shapes.candidates(topic).stream().anyMatch(of(subscription)::contains);
+    return matching(subscription, topic).findAny().isPresent();
   }
 
   /**
@@ -136,7 +155,13 @@ final class FilterIndex {
   /** Returns the subscriptions that read a topic, oldest first. Any thread. */
   Set<Subscription> reading(String topic, boolean throughTails) {
     Set<Subscription> found = new TreeSet<>(Comparator.comparingLong(Subscription::serial));
-    for (String filter : shapes.candidates(topic)) {
+    List<String> candidates =
+        Patterns.hasWildcard(topic)
+            ? Stream.concat(readers.keySet().stream(), sharing.keySet().stream())
+                .filter(filter -> Patterns.overlap(filter, topic))
+                .toList()
+            : shapes.candidates(topic);
+    for (String filter : candidates) {
       found.addAll(readers.getOrDefault(filter, Set.of()));
       if (throughTails) {
         found.addAll(sharing.getOrDefault(filter, Set.of()));

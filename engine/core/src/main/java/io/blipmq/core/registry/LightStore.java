@@ -48,6 +48,7 @@ public final class LightStore {
 
   final Object lock;
   final LightTable table;
+  private volatile boolean used;
 
   private final Registry registry;
   private final EngineServices services;
@@ -183,7 +184,15 @@ public final class LightStore {
     enter(new Row(topic), table.hash(utf8), latest);
   }
 
+  /** Returns whether it has ever had a topic. Any thread. */
+  boolean wasUsed() {
+    return used;
+  }
+
   private void enter(Row row, int hash, int latestBytes) {
+    if (!used) {
+      used = true;
+    }
     table.add(row, hash);
     size = table.size();
     count(row, latestBytes, false);

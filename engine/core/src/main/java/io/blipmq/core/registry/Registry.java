@@ -65,6 +65,7 @@ public final class Registry {
   private final SubscriptionRegistry subscriptions;
   private final PassiveReaders passiveReaders;
   private final TopicExpiry expiry;
+  private final Handovers handovers;
   private final CrowdedNames crowdedNames = new CrowdedNames(this);
   private final MemoryReclaimer reclaimer;
   private final ReentrantLock registryLock = new ReentrantLock();
@@ -108,7 +109,7 @@ public final class Registry {
                 tables.retained(),
                 new RemovedTokenLog(services::nanos),
                 this::isShuttingDown,
-                name -> topics().entry(name) != null,
+                name -> topics().entry(name) != null || topics().patterns().matching(name) != null,
                 name -> locked(() -> firstUse(name, mayCreate(name)))));
     this.subscriptions =
         new SubscriptionRegistry(
@@ -116,6 +117,7 @@ public final class Registry {
     this.passiveReaders = new PassiveReaders(subscriptions, services.budget());
     this.reclaimer = new MemoryReclaimer(this);
     this.expiry = new TopicExpiry(this, config, state);
+    this.handovers = new Handovers(this);
   }
 
   public RegistryConfig config() {
@@ -150,6 +152,10 @@ public final class Registry {
     return expiry;
   }
 
+  public Handovers handovers() {
+    return handovers;
+  }
+
   public Optional<LoneStart> loneStart() {
     return state.map(RetryingLog::loneStart);
   }
@@ -180,20 +186,36 @@ public final class Registry {
 
   // ---- topics
 
-  /** Returns the topic to publish to; creates it if it is missing and that is allowed. */
+  /**
+   * Returns the topic to publish to, which may be a pattern topic; creates it if it is missing and
+   * that is allowed.
+   */
   public BrokerTopic topic(String name) {
     refusePublishToOwn(name);
-    BrokerTopic topic = topics.awake(name).orElse(null);
+    BrokerTopic topic = withoutLock(name);
     return topic != null ? topic : firstUse(name, config.createTopics());
   }
 
   /** Like {@link #topic}, but returns null if a QoS 0 message may go to a light topic. */
   public @Nullable BrokerTopic topicUnlessLight(String name) {
     refusePublishToOwn(name);
-    BrokerTopic topic = topics.awake(name).orElse(null);
-    return topic != null || topics.light().isInUse()
+    BrokerTopic topic = withoutLock(name);
+    return topic != null || (topics.light().isInUse() && topics.patterns().matching(name) == null)
         ? topic
         : firstUse(name, config.createTopics());
+  }
+
+  /** Returns the topic to publish to, unless finding it needs the registry lock. */
+  private @Nullable BrokerTopic withoutLock(String name) {
+    BrokerTopic topic = topics.awake(name).orElse(null);
+    if (topic != null) {
+      return topic.isPattern() || topic.isOutdated() ? null : topic;
+    }
+    BrokerTopic pattern = topics.patternOf(name);
+    if (pattern != null) {
+      TopicName.check(name);
+    }
+    return pattern;
   }
 
   private static void refusePublishToOwn(String name) {
@@ -208,7 +230,7 @@ public final class Registry {
   /** Throws if a message could never be published to a topic. Creates nothing. */
   public void checkPublish(String topic, Message message) {
     refusePublishToOwn(topic);
-    if (!config.createTopics()) {
+    if (!config.createTopics() && topics.patterns().matching(topic) == null) {
       firstUse(topic, false);
     }
     if (!config.sizeLimit().allows(message)) {
@@ -224,7 +246,7 @@ public final class Registry {
 
   private BrokerTopic firstUse(String name, boolean create) {
     TopicName.check(name);
-    if (!create) {
+    if (!create && topics.patterns().matching(name) == null) {
       if (topics.find(name) == null && !name.startsWith("$")) {
         throw new BlipException.TopicNotFound(
             "there is no topic " + name + "; create it, or see auto_create_topics");
@@ -232,7 +254,11 @@ public final class Registry {
       return topics.require(name);
     }
     return locked(() -> {
-      BrokerTopic topic = topics.findToPublish(name);
+      BrokerTopic pattern = topics.patterns().matching(name);
+      if (pattern != null) {
+        return handovers.topicFor(name, pattern);
+      }
+      BrokerTopic topic = create ? topics.findToPublish(name) : topics.require(name);
       return topic != null ? topic : make(name, TopicOptions.defaults(), TopicOrigin.IMPLICIT);
     });
   }
@@ -245,6 +271,9 @@ public final class Registry {
   /** Creates a topic. Under the registry lock. */
   public BrokerTopic make(String name, TopicOptions options, TopicOrigin origin) {
     refuseIfClosed();
+    if (origin == TopicOrigin.DECLARED) {
+      new PatternRules(this).checkDeclaration(name);
+    }
     creatingTopic.run();
     return expiry.withRoomForTopic(
         name,
@@ -394,13 +423,13 @@ public final class Registry {
     boolean own = pattern.startsWith("$") && !pattern.startsWith(DeadLetters.PREFIX);
     boolean mayCreate = config.createTopics() && !own;
     boolean named = !pattern.isEmpty() && !TopicName.isPattern(pattern);
-    if (named && (group || !mayCreate)) {
+    if (named && (group || !mayCreate) && topics.patterns().matching(pattern) == null) {
       firstUse(pattern, mayCreate);
       refuseWrongPartitions(pattern, options);
     }
   }
 
-  private static void refuseWrongPriority(String pattern, SubscribeOptions options) {
+  private void refuseWrongPriority(String pattern, SubscribeOptions options) {
     boolean sharesPartitions = options.group().isPresent() && !options.partitions().isEmpty();
     if (options.hasPublicationOrder() && (sharesPartitions || !options.priority().isEmpty())) {
       throw new BlipException.InvalidRequest(
@@ -416,11 +445,17 @@ public final class Registry {
                 + pattern
                 + " does not match; subscribe to a pattern that matches all of them");
       }
+      BrokerTopic storing = topics.patternOf(topic);
+      if (storing != null) {
+        throw new BlipException.InvalidRequest(
+            "the priority names %s, but topic %s stores all its names in one order; give each priority a topic of its own"
+                .formatted(topic, storing.name()));
+      }
     }
   }
 
   private void refuseWrongPartitions(String pattern, SubscribeOptions options) {
-    BrokerTopic topic = topics.find(pattern);
+    BrokerTopic topic = topics.findStoring(pattern);
     if (topic == null || options.partitions().isEmpty()) {
       return;
     }

@@ -147,10 +147,16 @@ final class RemovedTopics {
       }
     }
     for (Entry entry : entries) {
+      boolean isPattern = Patterns.hasWildcard(entry.topic());
       if (entry.removal().concerns(subscriber, clock)
           && !entry.isCoveredBy(passed)
-          && TopicName.matches(pattern, entry.topic())) {
-        if (entry.whole() && !entry.removal().mayPrecede(subscriber) && !entry.endsBefore(passed)) {
+          && (isPattern
+              ? Patterns.overlap(pattern, entry.topic())
+              : TopicName.matches(pattern, entry.topic()))) {
+        if (entry.whole()
+            && (!isPattern || Patterns.covers(pattern, entry.topic()))
+            && !entry.removal().mayPrecede(subscriber)
+            && !entry.endsBefore(passed)) {
           return new Finding(Missed.CERTAIN, REASON);
         }
         found = new Finding(Missed.POSSIBLE, REASON);

@@ -4,6 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.delivery.SubscriberState;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
@@ -14,6 +16,7 @@ import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.PatternTopics;
 import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.table.Table;
 import java.util.Collection;
@@ -133,7 +136,7 @@ public final class SubscriptionRegistry {
         shares
             ? tails.bytesToJoin(new Tail.Key(pattern, settings.capacity(), passive))
             : OptionalLong.empty();
-    List<BrokerTopic> read = joining.isPresent() ? List.of() : topics.readBy(pattern);
+    List<BrokerTopic> read = joining.isPresent() ? List.of() : readBy(pattern);
     long inRows =
         group.isPresent() && !pattern.isEmpty() ? topics.rowReaders().bytesToFollow(pattern) : 0;
     checkMemory(
@@ -155,6 +158,14 @@ public final class SubscriptionRegistry {
     StartPosition start = options.start().orElseGet(StartPosition.LastCommitted::new);
     addTopics(subscription, pattern, read, start);
     return subscription;
+  }
+
+  /**
+   * Returns the topics of a subscription's own pattern. It ends with a topic that keeps its name.
+   */
+  private List<BrokerTopic> readBy(String pattern) {
+    List<BrokerTopic> all = topics.readBy(pattern);
+    return topics.keepsName(pattern) ? List.of(all.getFirst()) : all;
   }
 
   /** Adds some awake topics, and all resting ones that a pattern matches. */
@@ -184,7 +195,7 @@ public final class SubscriptionRegistry {
             settings,
             services,
             deadLetters,
-            name -> topics.awake(name).map(BrokerTopic::partitions).orElse(List.of()),
+            name -> topics.awakeStoring(name).map(BrokerTopic::partitions).orElse(List.of()),
             topics.rowReaders());
     subscription.journal().storeAttemptsIn(attempts);
     serials.reach(identity.serial());
@@ -390,12 +401,22 @@ public final class SubscriptionRegistry {
 
   /** Returns the subscriptions that read a topic, by its name or by a pattern. */
   public Set<Subscription> reading(String topic) {
-    return filters.reading(topic, true);
+    return reading(topic, true);
   }
 
   /** Like {@link #reading}, without those that read it only through a tail. It has all groups. */
   public Set<Subscription> readingWithCursors(String topic) {
-    return filters.reading(topic, false);
+    return reading(topic, false);
+  }
+
+  private Set<Subscription> reading(String topic, boolean throughTails) {
+    Set<Subscription> found = filters.reading(topic, throughTails);
+    if (Patterns.hasWildcard(topic)) {
+      found.removeIf(one ->
+          topics.keepsName(one.pattern())
+              || (!TopicName.isPattern(one.pattern()) && PatternTopics.isReserved(one.pattern())));
+    }
+    return found;
   }
 
   TailRegistry tails() {
@@ -404,7 +425,7 @@ public final class SubscriptionRegistry {
 
   /** Returns the subscriptions that name this topic without a pattern; they are deleted with it. */
   public List<Subscription> of(String topic) {
-    return filters.hasWithCursors(topic)
+    return filters.hasWithCursors(topic) && !Patterns.hasWildcard(topic)
         ? readingWithCursors(topic).stream().filter(one -> one.pattern().equals(topic)).toList()
         : List.of();
   }
@@ -444,10 +465,7 @@ public final class SubscriptionRegistry {
             topics.settings(opened.pattern(), defaults));
     subscription.journal().recovering(true);
     addTopics(
-        subscription,
-        opened.pattern(),
-        topics.readBy(opened.pattern()),
-        new StartPosition.Earliest());
+        subscription, opened.pattern(), readBy(opened.pattern()), new StartPosition.Earliest());
   }
 
   public void recover(LogRecord.FilterAdded added) {

@@ -19,6 +19,7 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.FilterShapes;
 import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A filter joins a tail if it is a wide pattern, its subscription may share, and it overlaps no
  * other tail of that subscription. A member still has cursors for the topics that one of its other
- * filters matches, that hold publishers back, or that have dead letters.
+ * filters matches, that hold publishers back, that have dead letters, or that are patterns.
  */
 final class TailRegistry {
   /** A poll looks at each of its subscription's tails, so further filters keep their cursors. */
@@ -109,7 +110,9 @@ final class TailRegistry {
   }
 
   private static boolean isIndexed(String name, TopicOptions options) {
-    return options.whenFull() == WhenFull.EVICT_OLDEST && !name.startsWith(DeadLetters.PREFIX);
+    return options.whenFull() == WhenFull.EVICT_OLDEST
+        && !name.startsWith(DeadLetters.PREFIX)
+        && !Patterns.hasWildcard(name);
   }
 
   // ---- subscriptions
@@ -262,13 +265,16 @@ final class TailRegistry {
 
   /** Returns a number that changes whenever {@link #lightReaders} may. */
   long version() {
-    return filters.version() + idsVersion;
+    return filters.version() + idsVersion + topics.patterns().version();
   }
 
   /**
    * Returns the tails that match a name; null if it has a reader that a light topic cannot serve.
    */
   @Nullable List<Tail> lightReaders(String topic) {
+    if (topics.patterns().matching(topic) != null) {
+      return null;
+    }
     List<Tail> found = List.of();
     for (String filter : filters.candidates(topic)) {
       if (filters.hasWithCursors(filter)) {
@@ -292,7 +298,14 @@ final class TailRegistry {
       return List.of();
     }
     List<Shared> found = new ArrayList<>(1);
-    shapes.candidates(topic).forEach(one -> found.addAll(byPattern.getOrDefault(one, List.of())));
+    List<String> patterns =
+        Patterns.hasWildcard(topic)
+            ? byPattern.keySet().stream()
+                .filter(one -> Patterns.overlap(one, topic))
+                .sorted()
+                .toList()
+            : shapes.candidates(topic);
+    patterns.forEach(one -> found.addAll(byPattern.getOrDefault(one, List.of())));
     return Collections.unmodifiableList(found);
   }
 

@@ -43,9 +43,10 @@ final class Admission {
   static void retain(
       TopicRules rules, Partition partition, Publication publication, PublishListener listener) {
     BrokerTopic topic = partition.topic();
+    Message value = publication.messages().getFirst();
     PublishListener undoing;
     try {
-      undoing = rules.retainer().retain(topic.name(), publication.messages().getFirst(), listener);
+      undoing = rules.retainer().retain(topic.nameOf(value), value, listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
       return;

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * subscription's lock that a partition must not take. Credit bounds the difference.
  */
 final class Backpressure {
+  /** With this many readers, a publish looks for the slowest only if the topic seems full. */
+  private static final int MANY_READERS = 8;
+
   private final BrokerTopic topic;
   private final ChunkChain chain;
   private final History history;
@@ -42,6 +45,11 @@ final class Backpressure {
   private long consumed;
 
   private long consumedBytes;
+
+  /** The like for the slowest reader when it was last looked for; -1 if that is outdated. */
+  private long slowest = -1;
+
+  private long slowestBytes;
 
   Backpressure(
       BrokerTopic topic,
@@ -102,19 +110,38 @@ final class Backpressure {
     if (!topicHoldsBack()) {
       return true;
     }
+    if (slowest >= 0 && readers.size() >= MANY_READERS && fitsAfterSlowest(messages, bytes)) {
+      return true;
+    }
     PartitionReader last = last();
     if (last == null) {
       readers.forEach(this::noteConsumed);
     }
-    long floor = Math.max(last == null ? consumed : last.position(), history.firstKept());
+    slowest = Math.max(last == null ? consumed : position(last), history.firstKept());
+    slowestBytes = bytesBefore(last);
+    return fitsAfterSlowest(messages, bytes);
+  }
+
+  private boolean fitsAfterSlowest(int messages, long bytes) {
+    RetainedQuota values = topic.retained();
+    long count = chain.next() - slowest + (values == null ? 0 : values.valuesPerPartition());
+    long size = chain.bytes() - slowestBytes + (values == null ? 0 : values.bytesPerPartition());
     Retention most = topic.retention();
-    return (most.messages() == 0 || chain.next() - floor + messages <= most.messages())
-        && (most.bytes() == 0 || chain.bytes() - bytesBefore(last) + bytes <= most.bytes());
+    return (most.messages() == 0 || count + messages <= most.messages())
+        && (most.bytes() == 0 || size + bytes <= most.bytes());
+  }
+
+  /** Returns a reader's position, or the first offset after it that has one of its names. */
+  private long position(PartitionReader reader) {
+    NameMatches matches = reader.matches;
+    return matches == null
+        ? reader.position()
+        : Math.min(chain.next(), matches.next(reader.position()));
   }
 
   private void noteConsumed(PartitionReader passive) {
-    if (passive.position() > consumed) {
-      consumed = passive.position();
+    if (position(passive) > consumed) {
+      consumed = position(passive);
       consumedBytes = bytesRead(passive);
     }
   }
@@ -123,7 +150,7 @@ final class Backpressure {
   void setQos0Aside(long visible, MemoryPressure pressure) {
     PartitionReader last = topicHoldsBack() ? last() : null;
     if (last != null) {
-      memory.setAside(last.position(), visible, pressure);
+      memory.setAside(Math.min(visible, position(last)), visible, pressure);
     }
   }
 
@@ -133,10 +160,10 @@ final class Backpressure {
    */
   long heldInMemoryFrom(long visible, EngineServices services) {
     PartitionReader last = topicHoldsBack() ? last() : null;
-    if (last == null || last.position() >= visible) {
+    if (last == null || position(last) >= visible) {
       return visible;
     }
-    long from = Math.max(last.position(), memory.setAsideEnd());
+    long from = Math.max(position(last), memory.setAsideEnd());
     for (Chunk chunk = history.head();
         chunk != null && chunk.droppableBefore < chain.droppable();
         chunk = chunk.next) {
@@ -202,9 +229,12 @@ final class Backpressure {
   /** The reader that is furthest behind, without the passive ones; null if there is none. */
   @Nullable PartitionReader last() {
     PartitionReader last = null;
+    long least = Long.MAX_VALUE;
     for (PartitionReader reader : readers) {
-      if (!reader.isPassive() && (last == null || reader.position() < last.position())) {
+      long position = reader.isPassive() ? Long.MAX_VALUE : position(reader);
+      if (position < least) {
         last = reader;
+        least = position;
       }
     }
     return last;
@@ -216,9 +246,11 @@ final class Backpressure {
 
   /** The bytes before a reader's position; slightly less if that position is only in the log. */
   private long bytesRead(PartitionReader reader) {
-    long position = reader.position();
+    long position = position(reader);
     Chunk chunk = reader.chunk();
-    return chunk == null ? history.bytesBefore(position) : chunk.bytesAt(position);
+    return chunk == null || (topic.isPattern() && position > chunk.end)
+        ? history.bytesBefore(position)
+        : chunk.bytesAt(position);
   }
 
   /**
@@ -229,6 +261,9 @@ final class Backpressure {
    *     messages would otherwise never fit
    */
   @Nullable PartitionReader fullReader(int messages, boolean unit) {
+    if (readers.size() >= MANY_READERS && chain.next() + messages <= roomBelow) {
+      return null;
+    }
     long room = Long.MAX_VALUE;
     for (PartitionReader reader : readers) {
       long limit = reader.publisherLimit();
@@ -250,6 +285,7 @@ final class Backpressure {
     limited |= limits;
     limitedByReader |= limits;
     roomBelow = 0;
+    slowest = -1;
   }
 
   void retentionChanged() {
@@ -270,7 +306,7 @@ final class Backpressure {
     if (reader.isPassive()) {
       noteConsumed(reader);
     } else {
-      consumed = reader.position();
+      consumed = position(reader);
       consumedBytes = bytesRead(reader);
     }
   }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A message's deduplication id within its topic: the first 128 bits of the SHA-256 of the topic's
- * serial and the header's value. Checkpoints hold it, so it is part of the journal's format.
+ * serial, the message's name in a pattern topic, and the header's value. Checkpoints hold it, so it
+ * is part of the journal's format.
  *
  * @param generated whether a package has marked it as its own, with the prefix reserved for that
  */
@@ -40,7 +41,11 @@ record DedupId(long high, long low, boolean generated) implements Comparable<Ded
     for (Message message : messages) {
       String text = text(message);
       if (text != null) {
-        ids.add(hash(topic + ":" + IdMarks.withoutFiller(text), !isChosenIn(message)));
+        String name = message.nameOrNull();
+        ids.add(
+            hash(
+                topic + (name == null ? ":" : "/" + name + "\0") + IdMarks.withoutFiller(text),
+                !isChosenIn(message)));
       }
     }
     return ids;

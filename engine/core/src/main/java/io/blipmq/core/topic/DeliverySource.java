@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.Message;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +31,15 @@ public interface DeliverySource {
 
   int partitionIndex();
 
+  /** Returns the name of the topic that stores the messages, which may be a pattern. */
   default String topic() {
     return Objects.requireNonNull(brokerTopic()).name();
+  }
+
+  /** Returns the topic that a delivery of one of its messages shows. */
+  default String topicOf(Message message) {
+    String name = message.nameOrNull();
+    return name == null ? topic() : name;
   }
 
   /** Returns whether the subscription loses messages rather than make a publisher wait or fail. */

@@ -144,8 +144,7 @@ public final class IdDeduplication {
             return;
           }
           var waiting = namesakes.stream().flatMap(found -> found.resultNow().stream()).toList();
-          publish(
-              partition, publication, Set.copyOf(DedupId.of(topic.serial(), waiting)), listener);
+          publish(partition, publication, Set.copyOf(topic.dedupIds(waiting)), listener);
         };
     if (all.isDone()) {
       decide.run();
@@ -183,7 +182,7 @@ public final class IdDeduplication {
       Publication publication,
       Set<DedupId> waiting,
       PublishListener listener) {
-    List<DedupId> ids = DedupId.of(partition.topic().serial(), publication.messages());
+    List<DedupId> ids = ids(partition.topic(), publication.messages());
     if (ids.size() > 1 && Set.copyOf(ids).size() < ids.size()) {
       listener.refused(
           ErrorCode.INVALID_REQUEST,
@@ -218,6 +217,27 @@ public final class IdDeduplication {
     }
   }
 
+  /** A duplicate keeps the ids under which its original was stored before a pattern came. */
+  private List<DedupId> ids(BrokerTopic topic, List<Message> messages) {
+    if (topic.heir() != null) {
+      List<DedupId> earlier = DedupId.of(topic.serial(), messages);
+      if (knowsAny(earlier)) {
+        return earlier;
+      }
+    }
+    return topic.dedupIds(messages);
+  }
+
+  private synchronized boolean knowsAny(List<DedupId> ids) {
+    long now = services.millis();
+    for (DedupId id : ids) {
+      if (pending.containsKey(id) || window.contains(id, now)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private void answerAfter(List<CompletableFuture<Void>> originals, Duplicate duplicate) {
     long cost = WAITING_BYTES * originals.size();
     if (!services.takeMemory(cost)) {
@@ -246,6 +266,13 @@ public final class IdDeduplication {
   public void recover(long topicSerial, LogRecord.Publish record) {
     if (record.dedupMillis() != 0) {
       remember(DedupId.of(topicSerial, record.messages()), record.dedupMillis());
+    }
+  }
+
+  /** Restores the ids of stored messages again, as the heir of their topic knows them. */
+  public void recoverForHeir(BrokerTopic topic, LogRecord.Publish record) {
+    if (topic.heir() != null) {
+      remember(topic.dedupIds(record.messages()), record.dedupMillis());
     }
   }
 

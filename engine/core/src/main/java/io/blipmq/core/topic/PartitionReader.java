@@ -35,6 +35,15 @@ public abstract class PartitionReader {
 
   boolean idle;
 
+  /** Null unless it is in the partition's {@link NameIndex}. Set under the partition's lock. */
+  volatile @Nullable NameMatches matches;
+
+  /** Whether a message that it has yet to read may be missing from the log. Any thread. */
+  final boolean mayAwaitQos0() {
+    NameMatches own = matches;
+    return own == null || own.mayBeMemoryOnly(position());
+  }
+
   /** Sets {@code waiting}; returns false if it was set. */
   final boolean beginWaiting() {
     return WAITING.compareAndSet(this, false, true);
@@ -110,7 +119,7 @@ public abstract class PartitionReader {
 
   /** Whether it reads from the log, and must get the QoS 0 messages that the log lacks. */
   final boolean awaitsQos0FromLog() {
-    return chunk() == null && !isPassive() && capacity() > 0;
+    return chunk() == null && !isPassive() && capacity() > 0 && mayAwaitQos0();
   }
 
   /** How many unread QoS 0 messages are kept for it while it reads from the log. Any thread. */

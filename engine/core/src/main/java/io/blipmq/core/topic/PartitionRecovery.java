@@ -289,6 +289,10 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     partition.runLocked(() -> {
       partition.arrivals().recover(arrival);
       partition.skipTo(firstOffset);
+      if (replayedEnd == 0) {
+        partition.forgetNamesBefore(firstOffset);
+      }
+      partition.scanNames(messages, true);
       for (Message message : messages) {
         chain.replay(
             message, topic.recoveredDeadlineNanos(message), arrival, partition.stamps() != null);
@@ -339,6 +343,9 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
       }
       chain.times().restarted(true);
       replayedEnd = chain.next();
+      if (!restored) {
+        partition.forgetNamesBefore(chain.next());
+      }
       restartUnrecorded = true;
       restored = true;
     });

@@ -100,9 +100,14 @@ final class PublisherQueue {
             Duration.ofNanos(services.nanos() - (first == null ? refusedNanos : first.sinceNanos)));
   }
 
-  /** Admits the publications that now fit. Takes the lock. */
-  void admit() {
-    for (Waiting one : partition.locked(this::storeFitting)) {
+  /** Takes the lock, makes a change, and admits the publications that then fit. */
+  void admit(Runnable change) {
+    List<Waiting> admitted =
+        partition.locked(() -> {
+          change.run();
+          return storeFitting();
+        });
+    for (Waiting one : admitted) {
       services.timers().cancel(one);
       appender.finish(one.outcome, one.publication, one.listener, one.cost);
     }

@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Encodes a message's TTL, key and headers for {@link RingSlots}. Stateless.
+ * Encodes a message's TTL, key, name and headers for {@link RingSlots}. Stateless.
  *
  * <pre>
- *   TTL │ 2 × headers, + 1 with a key │ key │ name │ value │ name │ value …
+ *   TTL │ 4 × headers, + 2 with a name, + 1 with a key │ key │ name │ header │ value │ header …
  *   each text: 2 × length, + 1 if wide │ one byte for each character, or two if wide
  * </pre>
  *
@@ -23,7 +23,10 @@ final class RecordMetadata {
   private RecordMetadata() {}
 
   static boolean isNeeded(Message message) {
-    return message.ttlMillis() != 0 || message.keyOrNull() != null || message.headers().size() > 0;
+    return message.ttlMillis() != 0
+        || message.keyOrNull() != null
+        || message.nameOrNull() != null
+        || message.headers().size() > 0;
   }
 
   static byte[] of(Message message) {
@@ -31,9 +34,13 @@ final class RecordMetadata {
     String key = message.keyOrNull();
     Headers headers = message.headers();
     Varints.put(out, message.ttlMillis());
-    Varints.put(out, 2L * headers.size() + (key == null ? 0 : 1));
+    String name = message.nameOrNull();
+    Varints.put(out, 4L * headers.size() + (name == null ? 0 : 2) + (key == null ? 0 : 1));
     if (key != null) {
       writeText(key, out);
+    }
+    if (name != null) {
+      writeText(name, out);
     }
     for (int i = 0; i < headers.size(); i++) {
       writeText(headers.name(i), out);
@@ -63,13 +70,15 @@ final class RecordMetadata {
     long ttlMillis = Varints.get(in);
     int shape = (int) Varints.get(in);
     String key = shape % 2 == 0 ? null : readText(in);
-    String[] pairs = new String[shape / 2 * 2];
+    String name = (shape & 2) == 0 ? null : readText(in);
+    String[] pairs = new String[shape / 4 * 2];
     for (int i = 0; i < pairs.length; i++) {
       pairs[i] = readText(in);
     }
     return Message.builder(readBytes(in, in.remaining()))
         .ttlMillis(ttlMillis)
         .key(key)
+        .name(name)
         .headers(Headers.ofPairs(pairs));
   }
 

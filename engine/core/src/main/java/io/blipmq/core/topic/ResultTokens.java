@@ -6,6 +6,7 @@ import io.blipmq.api.Requester;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +34,9 @@ public final class ResultTokens {
   }
 
   /** Returns whether a message for a topic has a token for the results of another topic. */
-  static boolean isForeign(Message message, String topic, Predicate<String> exists) {
+  static boolean isForeign(Message message, String storing, Predicate<String> exists) {
     String to = message.headers().getOrNull(Requester.RESPONSE_TOPIC);
+    String topic = Objects.requireNonNullElse(message.nameOrNull(), storing);
     if (to == null || !to.startsWith(KeptResults.PREFIX) || to.equals(topic)) {
       return false;
     }

@@ -292,7 +292,8 @@ public final class RecordDecoder {
     var origin = version < 3 ? LogRecord.TopicOrigin.UNKNOWN : OptionCodes.origin(payload.get());
     long firstOffset = version < 3 ? 0 : payload.getLong();
     long dedupMillis = version < 3 ? 0 : payload.getLong();
-    Map<String, String> tags = RecordTail.decode(payload, RecordTail.LAP);
+    Map<String, String> tags = RecordTail.decode(payload, RecordTail.LAP, RecordTail.PATTERN);
+    RecordTail.checkPattern(tags);
     int lap = RecordTail.takeLap(tags);
     return new LogRecord.TopicCreated(
         topic, name, options, origin, firstOffset, dedupMillis, TopicSettings.of(tags), lap);

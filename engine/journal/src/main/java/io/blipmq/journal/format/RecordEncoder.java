@@ -55,6 +55,7 @@ public final class RecordEncoder {
                   + 1
                   + 2 * Long.BYTES
                   + RecordTail.bytes(created.settings().toMap())
+                  + RecordTail.bytes(RecordTail.ofTopic(created.name()))
                   + RecordTail.bytes(RecordTail.ofLap(created.lap()));
           case LogRecord.TopicAltered altered ->
               Integer.BYTES
@@ -147,6 +148,7 @@ public final class RecordEncoder {
             .putLong(created.firstOffset())
             .putLong(created.dedupMillis());
         RecordTail.encode(created.settings().toMap(), target);
+        RecordTail.encode(RecordTail.ofTopic(created.name()), target);
         RecordTail.encode(RecordTail.ofLap(created.lap()), target);
       }
       case LogRecord.TopicAltered altered -> {

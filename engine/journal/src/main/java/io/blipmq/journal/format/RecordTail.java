@@ -1,5 +1,6 @@
 package io.blipmq.journal.format;
 
+import io.blipmq.api.internal.Patterns;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,11 @@ import java.util.TreeMap;
 public final class RecordTail {
   /** The lap of a topic's or group's number, unless it is 0. */
   static final String LAP = "!lap";
+
+  /** Marks a pattern topic, with the version of the way in which its messages store their names. */
+  static final String PATTERN = "!pattern";
+
+  private static final Map<String, String> PATTERN_VERSION = Map.of(PATTERN, "1");
 
   /** The time to which a group has yet to skip in a partition, unless it is 0. */
   private static final String NOT_BEFORE = "not-before";
@@ -60,6 +66,19 @@ public final class RecordTail {
   /** Returns the named values that store a lap. */
   static Map<String, String> ofLap(int lap) {
     return lap == 0 ? Map.of() : Map.of(LAP, Integer.toString(lap));
+  }
+
+  /** Returns the named values that keep a broker without pattern topics from opening one. */
+  static Map<String, String> ofTopic(String name) {
+    return Patterns.hasWildcard(name) ? PATTERN_VERSION : Map.of();
+  }
+
+  /** Refuses a pattern topic of a later version. */
+  static void checkPattern(Map<String, String> tags) throws NewerRecordException {
+    String version = tags.get(PATTERN);
+    if (version != null && !version.equals(PATTERN_VERSION.get(PATTERN))) {
+      throw new NewerRecordException("version " + version + " of pattern topics");
+    }
   }
 
   /** Removes the lap from decoded values, and returns it. */

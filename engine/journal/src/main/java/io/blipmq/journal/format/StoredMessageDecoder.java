@@ -22,8 +22,15 @@ public final class StoredMessageDecoder {
     long received = number(flags, StoredMessageDescriptor.RECEIVED, source);
     long visible = number(flags, StoredMessageDescriptor.VISIBLE, source);
     String key = (flags & StoredMessageDescriptor.KEY) == 0 ? null : text(source);
-    Headers headers =
-        (flags & StoredMessageDescriptor.HEADERS) == 0 ? Headers.empty() : headers(source);
+    int count =
+        (flags & StoredMessageDescriptor.HEADERS) == 0 ? 0 : Short.toUnsignedInt(source.getShort());
+    String name = null;
+    if (count > 0 && source.remaining() >= Integer.BYTES && source.getInt(source.position()) == 0) {
+      skip(source, Integer.BYTES);
+      name = text(source);
+      count--;
+    }
+    Headers headers = count == 0 ? Headers.empty() : headers(source, count);
     return Message.builder(bytes(source, size))
         .qos(QoS.of(flags & StoredMessageDescriptor.QOS_ONE))
         .createdMillis(created)
@@ -31,6 +38,7 @@ public final class StoredMessageDecoder {
         .ttlMillis(ttl)
         .delayMillis(delay)
         .key(key)
+        .name(name)
         .headers(headers)
         .build();
   }
@@ -67,8 +75,7 @@ public final class StoredMessageDecoder {
     return (flags & flag) == 0 ? 0 : source.getLong();
   }
 
-  private static Headers headers(ByteBuffer source) throws MalformedRecordException {
-    int count = Short.toUnsignedInt(source.getShort());
+  private static Headers headers(ByteBuffer source, int count) throws MalformedRecordException {
     if (count * MIN_HEADER_BYTES > source.remaining()) {
       throw new MalformedRecordException(
           count + " headers with " + source.remaining() + " bytes left");

@@ -17,6 +17,9 @@ package io.blipmq.journal.format;
  *
  * <p>A missing time of receipt is the creation time, and a missing time of visibility is the time
  * of receipt. A record with either of them has a higher version.
+ *
+ * <p>A message of a pattern topic has its name as the value of a first header with an empty name,
+ * which no publisher can set.
  */
 final class StoredMessageDescriptor {
   static final int FIXED_BYTES = 5;

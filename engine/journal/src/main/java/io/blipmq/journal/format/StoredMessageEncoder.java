@@ -24,8 +24,9 @@ final class StoredMessageEncoder implements Message.PayloadReader {
     bytes += received(message) == 0 ? 0 : Long.BYTES;
     bytes += visible(message) == 0 ? 0 : Long.BYTES;
     Headers headers = message.headers();
-    if (headers.size() > 0) {
-      bytes += Short.BYTES;
+    String name = message.nameOrNull();
+    if (hasHeaders(message)) {
+      bytes += Short.BYTES + (name == null ? 0 : Integer.BYTES + TextEncoder.bytes(name));
       for (int i = 0; i < headers.size(); i++) {
         bytes += TextEncoder.bytes(headers.name(i)) + TextEncoder.bytes(headers.value(i));
       }
@@ -45,8 +46,12 @@ final class StoredMessageEncoder implements Message.PayloadReader {
       TextEncoder.encode(key, buffer);
     }
     Headers headers = message.headers();
-    if (headers.size() > 0) {
-      buffer.putShort((short) headers.size());
+    if (hasHeaders(message)) {
+      String name = message.nameOrNull();
+      buffer.putShort((short) (headers.size() + (name == null ? 0 : 1)));
+      if (name != null) {
+        TextEncoder.encode(name, buffer.putInt(0));
+      }
       for (int i = 0; i < headers.size(); i++) {
         TextEncoder.encode(headers.name(i), buffer);
         TextEncoder.encode(headers.value(i), buffer);
@@ -61,10 +66,14 @@ final class StoredMessageEncoder implements Message.PayloadReader {
     target.put(array, start, length);
   }
 
+  private static boolean hasHeaders(Message message) {
+    return message.headers().size() > 0 || message.nameOrNull() != null;
+  }
+
   private static int flags(Message message) {
     return message.qos().level()
         | (message.keyOrNull() == null ? 0 : StoredMessageDescriptor.KEY)
-        | (message.headers().size() == 0 ? 0 : StoredMessageDescriptor.HEADERS)
+        | (hasHeaders(message) ? StoredMessageDescriptor.HEADERS : 0)
         | (message.ttlMillis() == 0 ? 0 : StoredMessageDescriptor.TTL)
         | (message.delayMillis() == 0 ? 0 : StoredMessageDescriptor.DELAY)
         | (message.createdMillis() == 0 ? 0 : StoredMessageDescriptor.CREATED)

@@ -201,7 +201,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     }
     catchingUp |= !cursor.readsFromMemory();
     writeBookmark();
-    part.message(new MessageJson.Place(cursor, offset, attempt, qos), message);
+    part.message(new MessageJson.Place(cursor, offset, attempt, qos, message), message);
     return true;
   }
 

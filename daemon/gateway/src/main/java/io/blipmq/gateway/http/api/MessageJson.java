@@ -47,8 +47,8 @@ final class MessageJson {
 
   /** Where and how a message was delivered. */
   record Place(String topic, int partition, long offset, int attempt, QoS qos) {
-    Place(DeliverySource cursor, long offset, int attempt, QoS qos) {
-      this(cursor.topic(), cursor.partitionIndex(), offset, attempt, qos);
+    Place(DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
+      this(cursor.topicOf(message), cursor.partitionIndex(), offset, attempt, qos);
     }
   }
 

@@ -112,7 +112,9 @@ final class MultiTopicEndpoint implements Endpoint {
         BrokerTopic topic = exchange.published().topic(line.topic(), exchange.access());
         outcome.identified = withIds ? message : null;
         topic.publish(
-            new Publication(List.of(message), atLeast, 0, 0, 0, Routing.byKey()), outcome);
+            new Publication(
+                List.of(topic.label(line.topic(), message)), atLeast, 0, 0, 0, Routing.byKey()),
+            outcome);
       } catch (BlipException.QueueFull e) {
         outcome.refused(e.code(), String.valueOf(e.getMessage()));
       }

@@ -58,7 +58,12 @@ final class PublishEndpoint implements Endpoint {
     try {
       topic.publishBatch(
           new Publication(
-              messages, atLeast, Math.max(1, deadline) * NANOS_PER_MILLI, 0, 0, Routing.byKey()),
+              topic.label(request.path("topic"), messages),
+              atLeast,
+              Math.max(1, deadline) * NANOS_PER_MILLI,
+              0,
+              0,
+              Routing.byKey()),
           false,
           answer);
     } catch (BlipException e) {

@@ -11,6 +11,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.PatternTopics;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.core.topic.memory.MemoryBudget;
@@ -48,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Channels {
   /** The topic of all channels. */
-  public static final String TOPIC = "redis/channels";
+  public static final String TOPIC = PatternTopics.REDIS_CHANNELS;
 
   private static final Key KEY = Key.of(0, TOPIC.getBytes(StandardCharsets.UTF_8));
   private static final String SHARD_HEADER = "redis-shard";

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SettlementLedger {
   private static final long RANGE_BYTES = 96;
-  private static final int RANGES_COUNTED_TOGETHER = 256;
+  private static final int RANGES_COUNTED_TOGETHER = 32;
   private static final int MAX_PACKED_RANGES = 16;
 
   private Outcomes outcomes;

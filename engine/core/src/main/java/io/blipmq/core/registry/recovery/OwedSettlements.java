@@ -12,11 +12,13 @@ import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicEntry;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Completes the moves of messages that a crash has interrupted. For the thread that recovers.
@@ -80,11 +82,16 @@ public final class OwedSettlements {
     NumberedTopic to = DeadLetters.mayReplace(message) ? topics.entry(topic) : null;
     DeadLetters.Replaced old = to == null ? null : DeadLetters.replaced(to.name(), message);
     if (old != null
-        && topics.entry(old.topic()) instanceof NumberedTopic from
+        && storing(old.topic()) instanceof NumberedTopic from
         && old.offset() < from.endOffset()) {
       owed.computeIfAbsent(new Place(from.id(), old.partition()), place -> new ArrayList<>(1))
           .add(new Owed(old, checkpoints));
     }
+  }
+
+  private @Nullable TopicEntry storing(String name) {
+    TopicEntry own = topics.entry(name);
+    return own == null ? topics.patterns().matching(name) : own;
   }
 
   private void forget(Place place, int subscription, Predicate<DeadLetters.Replaced> which) {

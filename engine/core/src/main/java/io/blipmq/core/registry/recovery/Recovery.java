@@ -279,7 +279,12 @@ public final class Recovery implements MessageLog.Reader {
     dedup.recover(serial, publish);
     scheduler.recover(publish);
     if (publish.dedupMillis() != 0) {
-      topics.byId(publish.topic()).ifPresent(topic -> topic.gotDedupId(publish.dedupMillis()));
+      topics
+          .byId(publish.topic())
+          .ifPresent(topic -> {
+            topic.gotDedupId(publish.dedupMillis());
+            dedup.recoverForHeir(topic, publish);
+          });
     }
     messages += publish.messages().size();
     topics
@@ -390,11 +395,15 @@ public final class Recovery implements MessageLog.Reader {
   private void delete(LogRecord.TopicDeleted deleted) {
     NumberedTopic entry = topics.entry(deleted.topic());
     if (entry != null) {
+      boolean passesOn = entry instanceof BrokerTopic topic && topic.heir() != null;
       topics.floors().raise(entry.name(), deleted.nextOffset());
       numbering.retireOffsets(entry.endOffset());
       topics.expiry().removed();
       topics.remove(entry);
-      subscriptions.of(entry.name()).forEach(this::close);
+      // The groups of a topic that has passed its name on to a pattern topic read that from now on.
+      if (!passesOn) {
+        subscriptions.of(entry.name()).forEach(this::close);
+      }
     }
     if (entry instanceof BrokerTopic topic) {
       topic.delete();

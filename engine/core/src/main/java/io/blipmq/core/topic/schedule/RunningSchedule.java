@@ -183,6 +183,7 @@ final class RunningSchedule extends Timeout {
     topics
         .apply(schedule.topic())
         .publishScheduled(
+            schedule.topic(),
             Publication.of(List.of(message), 0),
             new PublishListener() {
               @Override
@@ -220,7 +221,7 @@ final class RunningSchedule extends Timeout {
     void publish() {
       try {
         Publication publication = Publication.scheduled(message(schedule, due));
-        topics.apply(schedule.topic()).publishScheduled(publication, this);
+        topics.apply(schedule.topic()).publishScheduled(schedule.topic(), publication, this);
       } catch (BlipException e) {
         refused(e.code(), String.valueOf(e.getMessage()));
       }

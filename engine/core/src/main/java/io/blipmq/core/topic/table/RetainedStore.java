@@ -218,6 +218,11 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
   }
 
+  /** Forgets the offset of a value, because another topic stores its name from now on. */
+  public synchronized void moved(String topic) {
+    places.remove(topic);
+  }
+
   /** Returns the current retained value of a topic. */
   public synchronized Value value(String topic) {
     Message message = confirmedValue(topic);

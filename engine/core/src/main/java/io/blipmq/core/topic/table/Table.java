@@ -6,12 +6,15 @@ import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.PatternScan;
+import io.blipmq.core.topic.RetainedQuota;
 import io.blipmq.core.topic.memory.MemoryBudget;
 import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +58,9 @@ public final class Table {
   private final NavigableMap<String, Message> entries = new ConcurrentSkipListMap<>();
   private volatile Consumer<String> whenRemoved = key -> {};
 
+  /** Returns the quota toward which a key's value counts; null for none. */
+  private Function<String, @Nullable RetainedQuota> quotas = key -> null;
+
   Table(String name, EngineServices services) {
     this.name = name;
     this.services = services;
@@ -63,6 +69,27 @@ public final class Table {
   /** Sets the one listener that gets each removed key. It must not block or call the table. */
   public void whenRemoved(Consumer<String> listener) {
     whenRemoved = listener;
+  }
+
+  /** Counts each value toward the quota of its key, from the next change on. */
+  public synchronized void countIn(Function<String, @Nullable RetainedQuota> lookup) {
+    quotas = lookup;
+  }
+
+  /** Runs an action that gives a new quota to the keys of a pattern, and counts their values. */
+  public synchronized void beginQuota(String pattern, Runnable action) {
+    action.run();
+    PatternScan.matching(entries, pattern, "")
+        .forEach(entry -> count(entry.getKey(), null, entry.getValue()));
+  }
+
+  private void count(String key, @Nullable Message before, @Nullable Message after) {
+    RetainedQuota quota = quotas.apply(key);
+    if (quota != null) {
+      quota.add(
+          (after == null ? 0 : 1) - (before == null ? 0 : 1),
+          (after == null ? 0 : after.memoryBytes()) - (before == null ? 0L : before.memoryBytes()));
+    }
   }
 
   public @Nullable Message get(String key) {
@@ -99,11 +126,16 @@ public final class Table {
   private boolean set(String key, Message value) {
     Message before = entries.get(key);
     long more = cost(key, value) - (before == null ? 0 : cost(key, before));
+    RetainedQuota quota = more > 0 ? quotas.apply(key) : null;
+    if (quota != null) {
+      quota.check(before == null ? 1 : 0, before == null ? value.memoryBytes() : more);
+    }
     if (more > ENTRY_BYTES && isRetained()) {
       services.budget().state().checkContent(more, "an entry of " + name);
     } else if (more > ENTRY_BYTES) {
       services.budget().state().check(more, "an entry of " + name);
     }
+    count(key, before, value);
     take(more);
     entries.put(key, value);
     return before == null;
@@ -130,6 +162,7 @@ public final class Table {
       stored.appended(Durability.MEMORY);
       return;
     }
+    count(key, before, null);
     take(-cost(key, before));
     whenRemoved.accept(key);
     append(new LogRecord.TableRemoved(name, key), false, stored);
@@ -176,6 +209,7 @@ public final class Table {
   /** Replays a put, or a removal if the value is null. */
   synchronized void recover(String key, @Nullable Message value) {
     Message before = value == null ? entries.remove(key) : entries.put(key, value);
+    count(key, before, value);
     take((value == null ? 0 : cost(key, value)) - (before == null ? 0 : cost(key, before)));
     if (value == null && before != null) {
       whenRemoved.accept(key);

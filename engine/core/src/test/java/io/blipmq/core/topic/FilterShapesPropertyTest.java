@@ -1,4 +1,4 @@
-package io.blipmq.core.registry;
+package io.blipmq.core.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.blipmq.core.registry;
+package io.blipmq.core.topic;
 
 import io.blipmq.api.TopicName;
 import java.util.ArrayList;
@@ -105,6 +105,18 @@ public final class FilterShapes {
       families.remove(family.shape);
       all = families.values().toArray(Family[]::new);
     }
+  }
+
+  /** Returns the value of a filter with wildcards that matches a topic; null if there is none. */
+  <V> @Nullable V find(String topic, Map<String, V> byFilter) {
+    for (Family family : all) {
+      String filter = family.filter(topic);
+      V found = filter == null ? null : byFilter.get(filter);
+      if (found != null) {
+        return found;
+      }
+    }
+    return null;
   }
 
   /** Returns distinct filters that match a topic, including every added filter that matches it. */
