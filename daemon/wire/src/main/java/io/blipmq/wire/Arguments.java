@@ -66,8 +66,7 @@ public final class Arguments {
       Shape.of(
           TOPIC_SETTINGS::encode, rows -> knownSettings(rows.getFirst()), TOPIC_SETTINGS::members);
 
-  /** The only setting of a group that is a boolean in JSON. */
-  public static final String KEEP_LEASES = "keep_leases";
+  
 
   /** The settings of a group, except its filter. */
   public static final Shape<GroupSettings> GROUP_NUMBERS =
@@ -78,8 +77,8 @@ public final class Arguments {
               settings
                   .toMap()
                   .forEach((name, value) -> {
-                    if (name.equals(KEEP_LEASES)) {
-                      json.name(name).value(settings.keepLeases().orElseThrow());
+                    if (GroupSettings.isFlag(name)) {
+                      json.name(name).value(value.equals("1"));
                     } else {
                       json.name(name).value(Long.parseLong(value));
                     }

@@ -45,13 +45,17 @@ public final class BrokerSettings {
   /**
    * Sets the default ack deadline and retry settings for subscriptions.
    *
-   * @throws BlipException.InvalidRequest if they include a limit or {@link
+   * @throws BlipException.InvalidRequest if they include a limit, an order or {@link
    *     GroupSettings#withKeepLeases}, which only a group can set
    */
   public BrokerSettings withGroups(GroupSettings defaults) {
     if (defaults.hasLimits()) {
       throw new BlipException.InvalidRequest(
           "rate_limit and max_running cannot be defaults of the broker; set them for each group");
+    }
+    if (defaults.orderByName().isPresent()) {
+      throw new BlipException.InvalidRequest(
+          "order_by_name cannot be a default of the broker; set it for each group");
     }
     if (defaults.keepLeases().isPresent()) {
       throw new BlipException.InvalidRequest(

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
  * returned by {@link Topics#groupSettings} contains all settings, except that {@link
- * #retryBackoffMax} and {@link #keepLeases}, like the limits and the filter, are present only if
+ * #retryBackoffMax} and {@link #keepLeases}, like {@link #orderByName}, the limits and the filter, are present only if
  * the group sets them.
  */
 public final class GroupSettings {
@@ -26,7 +26,8 @@ public final class GroupSettings {
   private static final String RETRY_BACKOFF_MAX = "retry_backoff_max_ms";
   private static final String MAX_LOST_WORKERS = "max_lost_workers";
   private static final String KEEP_LEASES = "keep_leases";
-  private static final String RATE_LIMIT = "rate_limit";
+  private static final String ORDER_BY_NAME = "order_by_name";
+ private static final String RATE_LIMIT = "rate_limit";
   private static final String RATE_PERIOD = "rate_period_ms";
   private static final String MAX_RUNNING = "max_running";
   private static final List<String> NAMES =
@@ -36,8 +37,7 @@ public final class GroupSettings {
           RETRY_BACKOFF,
           RETRY_BACKOFF_MAX,
           MAX_LOST_WORKERS,
-          KEEP_LEASES,
-          RATE_LIMIT,
+          KEEP_LEASES, ORDER_BY_NAME, RATE_LIMIT,
           RATE_PERIOD,
           MAX_RUNNING);
 
@@ -162,6 +162,15 @@ public final class GroupSettings {
   }
 
   /**
+   * Sets whether the group keeps the messages of each topic name in order, as if the name were
+   * their key. It then delivers a name's next message only once the previous one is settled, also
+   * through retries. This applies to the messages that the group has not read yet.
+   */
+  public GroupSettings withOrderByName(boolean ordered) {
+    return with(ORDER_BY_NAME, ordered ? 1 : 0);
+  }
+
+  /**
    * Limits the deliveries to all consumers together, retries included. They are spaced evenly over
    * the period. A count of 0 removes the limit.
    */
@@ -205,7 +214,7 @@ public final class GroupSettings {
   private GroupSettings with(String name, long value) {
     boolean time = name.endsWith("_ms");
     long min = time ? 1 : 0;
-    long max = time ? LONGEST.toMillis() : name.equals(KEEP_LEASES) ? 1 : Integer.MAX_VALUE;
+    long max = time ? LONGEST.toMillis() : isFlag(name) ? 1 : Integer.MAX_VALUE;
     if (value < min || value > max) {
       throw new BlipException.InvalidRequest(name + " is " + value + "; use " + min + " to " + max);
     }
@@ -216,6 +225,11 @@ public final class GroupSettings {
     Map<String, String> copy = new TreeMap<>(values);
     copy.put(name, value);
     return new GroupSettings(copy, filter);
+  }
+
+  /** Returns whether the setting with this name in {@link #toMap} is 1 for true or 0 for false. */
+  public static boolean isFlag(String name) {
+    return name.equals(KEEP_LEASES) || name.equals(ORDER_BY_NAME);
   }
 
   private static long millis(Duration duration) {
@@ -250,6 +264,11 @@ public final class GroupSettings {
   /** Returns whether the group {@linkplain #withKeepLeases keeps its leases}, if that is set. */
   public Optional<Boolean> keepLeases() {
     return number(KEEP_LEASES).map(value -> value != 0);
+  }
+
+  /** Returns whether the group {@linkplain #withOrderByName orders by name}, if that is set. */
+  public Optional<Boolean> orderByName() {
+    return number(ORDER_BY_NAME).map(value -> value != 0);
   }
 
   /** Returns the maximum number of deliveries in each {@link #ratePeriod}, if there is a limit. */

@@ -84,6 +84,13 @@ public final class GroupSettingsCommand implements Callable<Integer> {
   private @Nullable Boolean keepLeases;
 
   @Option(
+      names = "--order-by-name",
+      paramLabel = "true|false",
+      arity = "1",
+      description = "Whether the messages of each topic name keep their order through retries.")
+  private @Nullable Boolean orderByName;
+
+  @Option(
       names = "--rate-limit",
       paramLabel = "N",
       description = "How many deliveries may start in each period, for all consumers. 0: no limit.")
@@ -183,7 +190,8 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     changes = maxRunning == null ? changes : changes.withMaxRunning(maxRunning);
     changes = maxBackoff == null ? changes : changes.withRetryBackoffMax(maxBackoff);
     changes = keepLeases == null ? changes : changes.withKeepLeases(keepLeases);
-    changes = deadline == null ? changes : changes.withAckDeadline(deadline);
+    changes = orderByName == null ? changes : changes.withOrderByName(orderByName);
+ changes = deadline == null ? changes : changes.withAckDeadline(deadline);
     changes = retries == null ? changes : changes.withMaxRetries(retries);
     changes = backoff == null ? changes : changes.withRetryBackoff(backoff);
     return lostWorkers == null ? changes : changes.withMaxLostWorkers(lostWorkers);
@@ -198,6 +206,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     settings.retryBackoffMax().ifPresent(time -> words.put("retry backoff max", Units.text(time)));
     settings.maxLostWorkers().ifPresent(count -> words.put("max lost workers", count));
     settings.keepLeases().ifPresent(keep -> words.put("keep leases", keep));
+ settings.orderByName().ifPresent(ordered -> words.put("order by name", ordered));
     settings
         .rateLimit()
         .ifPresent(

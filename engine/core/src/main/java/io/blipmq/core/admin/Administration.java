@@ -40,6 +40,7 @@ import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.explain.Report;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.LogThread;
+import io.blipmq.core.registry.ClusterLevel;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.StreamRetention;
@@ -491,7 +492,10 @@ public final class Administration
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
     beginChangeOfReader(topicOrPattern, group);
-    boolean changed =
+ if (changes.orderByName().orElse(false)) {
+ ClusterLevel.require(registry, "the order by name");
+ }
+ boolean changed =
         registry.locked(() -> {
           Subscription found = group(topicOrPattern, group);
           GroupSettings before = found.ownSettings();

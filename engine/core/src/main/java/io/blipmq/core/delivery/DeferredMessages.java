@@ -356,7 +356,7 @@ final class DeferredMessages extends Timeout {
       return;
     }
     Attempts row = rows.get(offset);
-    KeyLanes.Lane lane = lanes.find(subscription.laneKey(message));
+    KeyLanes.Lane lane = cursor.taken().lane(offset, message);
     boolean wanted =
         (row != null && row.isScheduled())
             ? retries.isDue(row)

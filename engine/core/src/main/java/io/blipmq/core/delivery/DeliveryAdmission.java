@@ -181,7 +181,7 @@ final class DeliveryAdmission {
   }
 
   private @Nullable Refusal ofUnread(Cursor cursor, Message message, ConsumerState consumer) {
-    String key = subscription.laneKey(message);
+    String key = cursor.taken().laneKey(cursor.backlog().walker.offset, message);
     if (key != null && !cursor.pending().passes(key, consumer)) {
       return Objects.requireNonNullElse(ofReading(cursor), Refusal.KEY_BUSY);
     }
@@ -301,7 +301,7 @@ final class DeliveryAdmission {
 
   private static @Nullable Refusal ofCursorBehindLimit(Cursor cursor, int max) {
     DeferredMessages deferred = cursor.taken().deferred();
-    int unread = cursor.backlog().countEndedOr(one -> cursor.taken().lane(one) != null, max);
+    int unread = cursor.backlog().countEndedOr(one -> cursor.taken().lane(cursor.position, one) != null, max);
     if (unread < cursor.unread()
         || cursor.pending().hasMore()
         || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {

@@ -63,7 +63,7 @@ final class EntryInvariants {
   }
 
   private static List<Place> expected(UnackedMessage entry) {
-    boolean keyed = entry.cursor.subscription.laneKey(entry.message) != null;
+    boolean keyed = entry.cursor.taken().laneKey(entry.offset, entry.message) != null;
     List<Place> places = new ArrayList<>();
     places.add(entry.delivered ? Place.DELIVERED : Place.UNDELIVERED);
     switch (entry.state) {

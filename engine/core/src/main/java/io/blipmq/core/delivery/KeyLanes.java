@@ -144,7 +144,7 @@ final class KeyLanes {
       }
       return;
     }
-    String key = to.blocksKey() ? cursor.subscription.laneKey(unacked.message) : null;
+    String key = to.blocksKey() ? cursor.taken().laneKey(unacked.offset, unacked.message) : null;
     if (lane == null && key != null) {
       lane = lanes.computeIfAbsent(key, Lane::new);
     }
@@ -236,10 +236,11 @@ final class KeyLanes {
 
   /**
    * Returns whether a consumer may hold several messages of one key. Under a limit, a message that
-   * waited for its key at a consumer would waste a slot.
+   * waited for its key at a consumer would waste a slot. Consumers do not know that a group
+   * orders by name, and would run such messages at the same time.
    */
   private boolean pipelines() {
-    return !cursor.subscription.admission.isLimited();
+    return !cursor.subscription.admission.isLimited() && !cursor.subscription.ordersByName();
   }
 
   private void count(UnackedMessage unacked, int change) {

@@ -109,7 +109,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
           row.deliveries(), retries.isExpiring(row) ? storedWait(row) : Duration.ofNanos(left));
     }
     return pending(
-        message == null ? null : cursor.taken().lane(message),
+        message == null ? null : cursor.taken().lane(offset, message),
         row == null ? 0 : row.deliveries(),
         row);
   }

@@ -71,7 +71,7 @@ final class PendingMessages {
 
   /** Queues a new message behind its busy key. */
   void park(long offset, Message message, long deadlineNanos) {
-    String key = Objects.requireNonNull(message.keyOrNull());
+    String key = Objects.requireNonNull(taken.laneKey(offset, message));
     KeyLanes.Lane lane = Objects.requireNonNull(lanes.find(key));
     boolean far =
         lane.waitsLong()
@@ -88,7 +88,7 @@ final class PendingMessages {
    * Keeps a new message that {@link DropRules#isHeldBack}. One of them is enough to block a key.
    */
   void holdBack(long offset, Message message, long deadlineNanos) {
-    if (taken.lane(message) != null) {
+    if (taken.lane(offset, message) != null) {
       park(offset, message, deadlineNanos);
     } else {
       cursor.redeliveries().holdBack(taken.enter(offset, message, deadlineNanos, null));
@@ -150,7 +150,7 @@ final class PendingMessages {
       UnackedMessage best = UnackedMessage.lower(taken.returned.peek(), lanes.peek(consumer));
       UnackedMessage kept = taken.held.peekFirst();
       if (kept != null && (best == null || kept.offset < best.offset)) {
-        String key = subscription.laneKey(kept.message);
+        String key = taken.laneKey(kept.offset, kept.message);
         if (key != null && !lanes.passes(key, consumer)) {
           taken.move(kept, EntryState.PENDING);
           continue;

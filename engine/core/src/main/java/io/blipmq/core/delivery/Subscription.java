@@ -72,6 +72,7 @@ public final class Subscription {
 
   private SubscriptionSettings defaults;
   private boolean ownDeadline;
+ private boolean ordersByName;
   private volatile boolean keepsLeases;
   private volatile GroupSettings own = GroupSettings.unchanged();
 
@@ -169,9 +170,8 @@ public final class Subscription {
     return named && !identity.pattern().isEmpty();
   }
 
-  /** Returns the key that orders a message; only groups order by key. */
-  @Nullable String laneKey(Message message) {
-    return named ? message.keyOrNull() : null;
+  boolean ordersByName() {
+    return ordersByName;
   }
 
   /** Returns whether this subscription's settlements are written to the journal. */
@@ -212,6 +212,10 @@ public final class Subscription {
       ownDeadline = replacement.ackDeadline().isPresent();
       keepsLeases = replacement.keepLeases().orElse(false);
       settings = defaults.with(replacement);
+      if (ordersByName != replacement.orderByName().orElse(false)) {
+        ordersByName = !ordersByName;
+        cursors.all().stream().filter(Cursor::isAwake).forEach(one -> one.taken().orderChanged());
+      }
       admission.limit(replacement);
     });
   }

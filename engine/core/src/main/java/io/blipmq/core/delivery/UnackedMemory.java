@@ -165,7 +165,7 @@ final class UnackedMemory {
 
   private int overhead(UnackedMessage unacked) {
     return ENTRY_BYTES
-        + (subscription.laneKey(unacked.message) == null ? 0 : LANE_BYTES)
+        + (unacked.cursor.taken().laneKey(unacked.offset, unacked.message) == null ? 0 : LANE_BYTES)
         + (unacked.failure == null
             ? 0
             : Attempts.BYTES + (int) MemoryBudget.textBytes(unacked.failure.detail()));

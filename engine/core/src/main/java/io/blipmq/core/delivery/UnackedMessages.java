@@ -6,6 +6,7 @@ import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.port.Outcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,8 +31,14 @@ import org.jspecify.annotations.Nullable;
  * entries does not grow with the number of waiting messages.
  */
 final class UnackedMessages {
+ private static final long[] NO_CHANGES = {};
+
 
   private final Cursor cursor;
+
+  /** The offsets from which the group orders the other way than before: by name or by key. */
+  private long[] orderChanges = NO_CHANGES;
+
   private final Subscription subscription;
   final OffsetMap unsettled = new OffsetMap();
   final OffsetMap undelivered = new OffsetMap();
@@ -111,7 +118,7 @@ final class UnackedMessages {
 
   /** Behind a key that waits long, the entry becomes a position at once. */
   private void queue(UnackedMessage entry) {
-    String key = subscription.laneKey(entry.message);
+    String key = laneKey(entry.offset, entry.message);
     if (key == null) {
       returned.add(entry);
     } else if (lanes.add(entry, key).waitsLong() && mayDefer(entry)) {
@@ -129,7 +136,7 @@ final class UnackedMessages {
       consumer.inFlight.add(entry);
       return;
     }
-    String key = subscription.laneKey(entry.message);
+    String key = laneKey(entry.offset, entry.message);
     if (key != null) {
       lanes.deliver(entry, key, consumer);
     }
@@ -226,7 +233,7 @@ final class UnackedMessages {
   void deliveredFirst(long offset, Message message, long deadlineNanos, ConsumerState consumer) {
     boolean samePoll = memory.hasUnchargedRuns();
     if (deadlineNanos == 0
-        && subscription.laneKey(message) == null
+        && laneKey(offset, message) == null
         && (samePoll || consumer.connection.takesRuns())
         && memory.addToRun(message)) {
       consumer.runs.add(cursor, offset, message, samePoll);
@@ -289,8 +296,28 @@ final class UnackedMessages {
     return unacked == null ? 0 : unacked.failures();
   }
 
-  KeyLanes.@Nullable Lane lane(Message message) {
-    return lanes.find(subscription.laneKey(message));
+  KeyLanes.@Nullable Lane lane(long offset, Message message) {
+    return lanes.find(laneKey(offset, message));
+  }
+
+  /** Returns the key that orders a message; only groups have such an order. */
+  @Nullable String laneKey(long offset, Message message) {
+    boolean byName = subscription.ordersByName();
+    for (long changedAt : orderChanges) {
+      byName ^= offset < changedAt;
+    }
+    return !subscription.named() ? null : byName ? cursor.topicOf(message) : message.keyOrNull();
+  }
+
+  /** Keeps the messages that have been read in their lanes, when the group changes its order. */
+  void orderChanged() {
+    if (count() == 0) {
+      orderChanges = NO_CHANGES;
+      return;
+    }
+    boolean anyAhead = cursor.outOfTurn().aheadBefore(Long.MAX_VALUE) > 0;
+    orderChanges = Arrays.copyOf(orderChanges, orderChanges.length + 1);
+    orderChanges[orderChanges.length - 1] = anyAhead ? cursor.parts().recoveredEnd : cursor.position;
   }
 
   /** Returns the unsettled entries that were delivered at least once. */
@@ -463,7 +490,8 @@ final class UnackedMessages {
       entry.lane = null;
       move(entry, EntryState.SETTLED);
     }
-    closeDeferred();
+    orderChanges = NO_CHANGES;
+ closeDeferred();
     cursor.outOfTurn().clear();
     subscription.journal().forgetAttempts(cursor);
     subscription.consumers.suspectLeftQueue();

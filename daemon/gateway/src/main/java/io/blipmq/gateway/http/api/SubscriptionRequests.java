@@ -215,7 +215,7 @@ final class SubscriptionRequests {
     }
 
     private static String value(String name, JsonParser json) {
-      if (!name.equals(Arguments.KEEP_LEASES)) {
+      if (!GroupSettings.isFlag(name)) {
         // GroupSettings checks an integer, so that the error has the setting's own range.
         long max = name.endsWith("_ms") ? MessageJson.MAX_MILLIS : Integer.MAX_VALUE;
         return json.currentToken() == JsonToken.VALUE_NUMBER_INT
