@@ -6,7 +6,8 @@ topics, except "new", which has one for each message. In "connections", each top
 "steady", each device sends ten readings a second to its own subscriber, and the figure is the 99th percentile of the
 delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in the "redis" rows, and in the "events" rows,
 whose subscriber reads an event stream. The "session" rows have QoS 1 and a persistent subscriber. A row that ends in
-"-new" has new topics. At QoS 1, BlipMQ confirms before it syncs, unless you pass --synced.
+"-new" has new topics. In "watched", 10,000 further subscribers each wait for one of the new names. At QoS 1, BlipMQ
+confirms before it syncs, unless you pass --synced. With --pattern, one pattern topic stores all names.
 
 Each row gets fresh brokers, which warm up and then take turns. Prints a Markdown table of medians; a ratio is the
 median of the rounds' ratios. Exits with 1 unless every message arrives. Requires a built checkout and a C compiler.
@@ -34,6 +35,8 @@ HERE = Path(__file__).resolve().parent
 SPREAD = HERE.parent / "target/spread"
 PEER_WARM_UP_SECONDS = 0.3
 STEADY_DEVICES = 1000
+PATTERN = "fleet-west/#"
+WITH_PATTERN = "BlipMQ with a pattern"
 PEERS = {peer.title.lower(): peer for peer in (FLASHMQ, NATS, MOSQUITTO, VALKEY)}
 
 # The options of spread.c, and the protocols that take part. BlipMQ speaks the first.
@@ -55,6 +58,8 @@ ROWS = {
     "session-new": ("-t 0 -q -k", ["mqtt"]),
     "retained": ("-r", ["mqtt"]),
     "new": ("-t 0", ANY),
+    "watched": ("-t 0 -w 10000", ["mqtt"]),
+    "session-watched": ("-t 0 -q -k -w 10000", ["mqtt"]),
     "steady": ("", ["mqtt"]),
 }
 UNSYNCED = {"BLIPMQ_WAL_FSYNC_POLICY": "interval_ms:20"}
@@ -79,6 +84,9 @@ class Load:
         self, stack: ExitStack, title: str, source: Peer | Path, row: str, sizes: str = "", **settings: str
     ) -> None:
         self.server, self.result = Server(stack, source, **SETTINGS.get(row, {}), **settings), Result(title)
+        if title == WITH_PATTERN:
+            declare = [str(LAUNCHER), "topics", "create", PATTERN, "--addr", self.server.address]
+            subprocess.run(declare, check=True, stdout=subprocess.DEVNULL)
         arguments, protocols = ROWS[row]
         protocol = source.protocol if isinstance(source, Peer) else protocols[0]
         command = [str(SPREAD), "-p", str(self.server.port), "-x", protocol, *arguments.split(), *sizes.split()]
@@ -116,7 +124,7 @@ def measure_steady(title: str, source: Peer | Path, seconds: int) -> Result:
 
 def measure(row: str, options: argparse.Namespace) -> list[Result]:
     """Returns BlipMQ's result first."""
-    sources: dict[str, Peer | Path] = {"BlipMQ": LAUNCHER}
+    sources: dict[str, Peer | Path] = {WITH_PATTERN if options.pattern else "BlipMQ": LAUNCHER}
     if options.other:
         sources["Other checkout"] = options.other.resolve() / "blipmq"
     sources.update({peer.title: peer for peer in options.peers if peer.protocol in ROWS[row][1]})
@@ -164,6 +172,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--bytes", type=int, default=256, help="the size of a payload, from 32 to 65,536")
     parser.add_argument("--name-bytes", type=int, default=20, help="the size of a topic's name, from 20 to 200")
     parser.add_argument("--synced", action="store_true", help="keeps the default of wal.fsync_policy")
+    parser.add_argument("--pattern", action="store_true", help="declares one pattern topic for all names")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=1, help="the length of each turn")
     parser.add_argument("--warm-up", type=float, default=15, help="seconds for BlipMQ in each row")

@@ -2,13 +2,13 @@
 // It is written in C because it shares the processors with the broker, and needs no warm-up.
 //
 //   spread -p PORT [-x mqtt|nats|redis|events] [-t TOPICS] [-s SUBSCRIBERS] [-b PAYLOAD_BYTES]
-//          [-l NAME_BYTES] [-q] [-k] [-r] [-n] [-z] [-c]
+//          [-l NAME_BYTES] [-w WATCHERS] [-q] [-k] [-r] [-n] [-z] [-c]
 //
 // -t 0 takes a new topic for each message, -q selects QoS 1, -r retains, and -n subscribes to each
 // name instead of one pattern. -z sends random bytes instead of JSON, and -c gives each topic a
 // connection of its own, at QoS 0. With -k, MQTT sessions are persistent. The broker listens on
 // 127.0.0.1, and has no retained messages or sessions. With -x events, the publisher speaks MQTT,
-// and the subscribers read event streams.
+// and the subscribers read event streams. Each watcher subscribes to one name, and reads nothing.
 //
 // Each line of input starts a turn of that many seconds; the first turn also reaches every topic.
 // After a turn, the program prints its deliveries and seconds. It exits with 1 unless the count and
@@ -46,7 +46,7 @@ typedef struct {
 } Input;
 
 static int port, protocol = MQTT, topics = 1000, subscribers = 1, qos, keep, retain, by_name, random_bytes, apart;
-static int name_bytes = MIN_NAME, payload_bytes = 256, window;
+static int name_bytes = MIN_NAME, payload_bytes = 256, watchers, window;
 static char prefix[] = PREFIX "/", payload[MAX_PAYLOAD + 1];
 static uint8_t output[BUFFER_BYTES];
 static uint8_t noise[1 << 20];
@@ -127,10 +127,10 @@ static uint8_t *append_length(uint8_t *to, int length) {
   return to;
 }
 
-static void subscribe(int fd, int topic) {
+static void subscribe(int fd, int topic, int one_name) {
   char name[MAX_NAME + 1];
-  int length = by_name ? sprintf(name, "%s%0*d", prefix, name_bytes - (int)sizeof PREFIX, topic)
-                       : sprintf(name, "%s%c", prefix, protocol == MQTT ? '#' : '*');
+  int length = one_name ? sprintf(name, "%s%0*d", prefix, name_bytes - (int)sizeof PREFIX, topic)
+                        : sprintf(name, "%s%c", prefix, protocol == MQTT ? '#' : '*');
   if (protocol == MQTT) {
     output[0] = 0x82;
     uint8_t *to = append_length(output + 1, length + 5);
@@ -269,17 +269,20 @@ static void fill_noise(void) {
   }
 }
 
-static void open_publishers(void) {
+static void allow_open_files(void) {
   struct rlimit files;
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
+}
+
+static void open_publishers(void) {
   publishers = calloc(topics, sizeof *publishers);
   for (int i = 0; i < topics; i++) publishers[i] = open_connection(subscribers + 1 + i);
 }
 
 int main(int count, char **arguments) {
-  for (int option; (option = getopt(count, arguments, "p:x:t:s:b:l:qkrnzc")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "p:x:t:s:b:l:w:qkrnzc")) > 0;) {
     switch (option) {
       case 'p': port = atoi(optarg); break;
       case 'x': protocol = optarg[0]; break;
@@ -287,6 +290,7 @@ int main(int count, char **arguments) {
       case 's': subscribers = atoi(optarg); break;
       case 'b': payload_bytes = atoi(optarg); break;
       case 'l': name_bytes = atoi(optarg); break;
+      case 'w': watchers = atoi(optarg); break;
       case 'q': qos = 1; break;
       case 'k': keep = 1; break;
       case 'r': retain = 1; break;
@@ -296,8 +300,8 @@ int main(int count, char **arguments) {
       default: return 2;
     }
   }
-  if (!port || subscribers < 1 || topics < (by_name || apart) || (apart && qos) ||
-      (protocol != MQTT && (qos || retain)) || (protocol == EVENTS && (by_name || random_bytes)) ||
+  if (!port || subscribers < 1 || topics < (by_name || apart) || (apart && (qos || watchers)) ||
+      (protocol != MQTT && (qos || retain || watchers)) || (protocol == EVENTS && (by_name || random_bytes)) ||
       name_bytes < MIN_NAME || name_bytes > MAX_NAME || payload_bytes < MIN_PAYLOAD || payload_bytes > MAX_PAYLOAD) {
     fprintf(stderr, "invalid options; see the top of spread.c\n");
     return 2;
@@ -311,9 +315,11 @@ int main(int count, char **arguments) {
   inputs = calloc(subscribers + 1, sizeof *inputs);
   for (int i = 0; i <= subscribers; i++) {
     sockets[i] = (struct pollfd){.fd = open_connection(i), .events = POLLIN};
-    for (int topic = 0; i > 0 && topic < (by_name ? topics : 1); topic++) subscribe(sockets[i].fd, topic);
+    for (int topic = 0; i > 0 && topic < (by_name ? topics : 1); topic++) subscribe(sockets[i].fd, topic, by_name);
   }
   if (random_bytes) fill_noise();
+  allow_open_files();
   if (apart) open_publishers();
+  for (int i = 0; i < watchers; i++) subscribe(open_connection(subscribers + 1 + i), i, 1);
   for (double seconds; scanf("%lf", &seconds) == 1;) take_turn(seconds);
 }

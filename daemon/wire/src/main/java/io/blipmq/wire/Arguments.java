@@ -66,8 +66,6 @@ public final class Arguments {
       Shape.of(
           TOPIC_SETTINGS::encode, rows -> knownSettings(rows.getFirst()), TOPIC_SETTINGS::members);
 
-  
-
   /** The settings of a group, except its filter. */
   public static final Shape<GroupSettings> GROUP_NUMBERS =
       Shape.ofTags(

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
  * returned by {@link Topics#groupSettings} contains all settings, except that {@link
- * #retryBackoffMax} and {@link #keepLeases}, like {@link #orderByName}, the limits and the filter, are present only if
- * the group sets them.
+ * #retryBackoffMax} and {@link #keepLeases}, like {@link #orderByName}, the limits and the filter,
+ * are present only if the group sets them.
  */
 public final class GroupSettings {
   private static final String ACK_DEADLINE = "ack_deadline_ms";
@@ -27,7 +27,7 @@ public final class GroupSettings {
   private static final String MAX_LOST_WORKERS = "max_lost_workers";
   private static final String KEEP_LEASES = "keep_leases";
   private static final String ORDER_BY_NAME = "order_by_name";
- private static final String RATE_LIMIT = "rate_limit";
+  private static final String RATE_LIMIT = "rate_limit";
   private static final String RATE_PERIOD = "rate_period_ms";
   private static final String MAX_RUNNING = "max_running";
   private static final List<String> NAMES =
@@ -37,7 +37,9 @@ public final class GroupSettings {
           RETRY_BACKOFF,
           RETRY_BACKOFF_MAX,
           MAX_LOST_WORKERS,
-          KEEP_LEASES, ORDER_BY_NAME, RATE_LIMIT,
+          KEEP_LEASES,
+          ORDER_BY_NAME,
+          RATE_LIMIT,
           RATE_PERIOD,
           MAX_RUNNING);
 

@@ -191,7 +191,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     changes = maxBackoff == null ? changes : changes.withRetryBackoffMax(maxBackoff);
     changes = keepLeases == null ? changes : changes.withKeepLeases(keepLeases);
     changes = orderByName == null ? changes : changes.withOrderByName(orderByName);
- changes = deadline == null ? changes : changes.withAckDeadline(deadline);
+    changes = deadline == null ? changes : changes.withAckDeadline(deadline);
     changes = retries == null ? changes : changes.withMaxRetries(retries);
     changes = backoff == null ? changes : changes.withRetryBackoff(backoff);
     return lostWorkers == null ? changes : changes.withMaxLostWorkers(lostWorkers);
@@ -206,7 +206,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     settings.retryBackoffMax().ifPresent(time -> words.put("retry backoff max", Units.text(time)));
     settings.maxLostWorkers().ifPresent(count -> words.put("max lost workers", count));
     settings.keepLeases().ifPresent(keep -> words.put("keep leases", keep));
- settings.orderByName().ifPresent(ordered -> words.put("order by name", ordered));
+    settings.orderByName().ifPresent(ordered -> words.put("order by name", ordered));
     settings
         .rateLimit()
         .ifPresent(

@@ -492,10 +492,10 @@ public final class Administration
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
     beginChangeOfReader(topicOrPattern, group);
- if (changes.orderByName().orElse(false)) {
- ClusterLevel.require(registry, "the order by name");
- }
- boolean changed =
+    if (changes.orderByName().orElse(false)) {
+      ClusterLevel.require(registry, "the order by name");
+    }
+    boolean changed =
         registry.locked(() -> {
           Subscription found = group(topicOrPattern, group);
           GroupSettings before = found.ownSettings();

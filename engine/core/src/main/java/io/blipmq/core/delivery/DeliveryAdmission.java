@@ -301,7 +301,10 @@ final class DeliveryAdmission {
 
   private static @Nullable Refusal ofCursorBehindLimit(Cursor cursor, int max) {
     DeferredMessages deferred = cursor.taken().deferred();
-    int unread = cursor.backlog().countEndedOr(one -> cursor.taken().lane(cursor.position, one) != null, max);
+    int unread =
+        cursor
+            .backlog()
+            .countEndedOr(one -> cursor.taken().lane(cursor.position, one) != null, max);
     if (unread < cursor.unread()
         || cursor.pending().hasMore()
         || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {

@@ -236,8 +236,8 @@ final class KeyLanes {
 
   /**
    * Returns whether a consumer may hold several messages of one key. Under a limit, a message that
-   * waited for its key at a consumer would waste a slot. Consumers do not know that a group
-   * orders by name, and would run such messages at the same time.
+   * waited for its key at a consumer would waste a slot. Consumers do not know that a group orders
+   * by name, and would run such messages at the same time.
    */
   private boolean pipelines() {
     return !cursor.subscription.admission.isLimited() && !cursor.subscription.ordersByName();

@@ -72,7 +72,7 @@ public final class Subscription {
 
   private SubscriptionSettings defaults;
   private boolean ownDeadline;
- private boolean ordersByName;
+  private boolean ordersByName;
   private volatile boolean keepsLeases;
   private volatile GroupSettings own = GroupSettings.unchanged();
 

@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  * entries does not grow with the number of waiting messages.
  */
 final class UnackedMessages {
- private static final long[] NO_CHANGES = {};
-
+  private static final long[] NO_CHANGES = {};
 
   private final Cursor cursor;
 
@@ -317,7 +316,8 @@ final class UnackedMessages {
     }
     boolean anyAhead = cursor.outOfTurn().aheadBefore(Long.MAX_VALUE) > 0;
     orderChanges = Arrays.copyOf(orderChanges, orderChanges.length + 1);
-    orderChanges[orderChanges.length - 1] = anyAhead ? cursor.parts().recoveredEnd : cursor.position;
+    orderChanges[orderChanges.length - 1] =
+        anyAhead ? cursor.parts().recoveredEnd : cursor.position;
   }
 
   /** Returns the unsettled entries that were delivered at least once. */
@@ -491,7 +491,7 @@ final class UnackedMessages {
       move(entry, EntryState.SETTLED);
     }
     orderChanges = NO_CHANGES;
- closeDeferred();
+    closeDeferred();
     cursor.outOfTurn().clear();
     subscription.journal().forgetAttempts(cursor);
     subscription.consumers.suspectLeftQueue();
