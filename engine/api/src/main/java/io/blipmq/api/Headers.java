@@ -23,7 +23,7 @@ public final class Headers implements Iterable<Headers.Header> {
   private static final Headers EMPTY = new Headers(new String[0]);
 
   /** The memory overhead of a string, in bytes. */
-  private static final int TEXT_BYTES = 48;
+  static final int TEXT_BYTES = 48;
 
   /** Names and values, alternating. */
   private final String[] pairs;

@@ -372,7 +372,8 @@ public final class Message {
     int bytes = memoryBytes;
     if (bytes == 0) {
       int keyBytes = key == null ? 0 : Headers.textBytes(key);
-      int nameBytes = name == null ? 0 : Headers.textBytes(name);
+      // An upper bound, because looking at each character of a name would slow down every publish.
+      int nameBytes = name == null ? 0 : Headers.TEXT_BYTES + 2 * name.length();
       bytes = OVERHEAD_BYTES + length + keyBytes + nameBytes + headers.memoryBytes();
       memoryBytes = bytes;
     }

@@ -31,13 +31,22 @@ public final class FilterShapes {
     /** The last result. Most topics have the same one, whose hash is then known too. */
     @Nullable String last;
 
+    /** Whether its filters are a fixed text followed by {@code #}. */
+    final boolean isPrefix;
+
     Family(Shape shape) {
       this.shape = shape;
+      this.isPrefix = shape.levels > 0 && shape.single.isEmpty();
+    }
+
+    private static boolean startsLike(String topic, String filter) {
+      return topic.regionMatches(0, filter, 0, filter.length() - 1);
     }
 
     @Nullable String filter(String topic) {
       String known = last;
-      if (known != null && TopicName.matches(known, topic)) {
+      if (known != null
+          && (isPrefix ? startsLike(topic, known) : TopicName.matches(known, topic))) {
         return known;
       }
       String filter = shape.filter(topic);
