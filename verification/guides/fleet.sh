@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# For guides.sh: "Run a fleet" of docs/devices.md, with a certificate from a public authority.
+# For guides.sh: "Run a fleet" of docs/devices.md, with a certificate from a public authority, and
+# the sections that watch, find and remove its devices.
 
 page=docs/devices.md
 issue_certificate
@@ -17,5 +18,17 @@ expect "the answer to a device's reading" "" "$(on n1 mosquitto_pub -h mq.exampl
 # The page's later commands run in the same shell.
 eval "$(head -n 1 commands.sh)"
 expect "the reading" 21 "$(blipmq sub fleet/d7/temperature --from earliest --count 1)"
+
+spawn device on n1 mosquitto_sub -h mq.example.com -p 7878 -V 5 -q 1 --cafile root.pem \
+  -u d7 -P "$device_key" -i d7 -c -t commands/d7
+eventually prints d7 blipmq sessions
+spawn presence sh -c "exec $(snippet $page "sub '\$SYS/presence'")"
+eventually grep '"event":"present".*"client":"d7"' "${work:?}/presence.err"
+snippet $page 'connections --search' >find.sh
+expect "the device's connection and session" 2 "$(sh -e find.sh | grep -c d7)"
+snippet $page 'close --client' >remove.sh
+sh -e remove.sh >/dev/null
+eventually grep '"event":"disconnected".*"client":"d7".*"reason":"administrator"' "$work/presence.err"
+
 revoke=$(snippet $page 'keys revoke')
 $revoke

@@ -2,16 +2,24 @@ package io.blipmq.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.ConnectionInfo;
+import io.blipmq.api.SessionInfo;
 import io.blipmq.api.Topics;
 import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.server.BlipServer;
 import io.blipmq.server.config.ServerConfig;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -158,6 +166,55 @@ final class LookAfterCommandsIT {
       String id = JsonMapper.shared().readTree(first).get("id").asString();
       run("connections close " + id);
       assertThat(as("root").exit("connections", "close", id)).isEqualTo(ExitCode.USAGE);
+    }
+  }
+
+  /** Connects an MQTT client with a persistent session and an ID of two characters. */
+  private Socket device(String id) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+    String connect = "\20\27\0\4MQTT\4\300\0\0\0\2" + id + "\0\1u\0\4root";
+    socket.getOutputStream().write(connect.getBytes(StandardCharsets.ISO_8859_1));
+    assertThat(socket.getInputStream().readNBytes(4)).startsWith(0x20).endsWith(0);
+    return socket;
+  }
+
+  @Test
+  void aDeviceIsFoundAndRemovedByItsId() throws IOException {
+    try (Socket d7 = device("d7");
+        Socket _ = device("e8")) {
+      for (String list : List.of("connections", "sessions")) {
+        assertThat(run(list + " --search D7")).contains("d7").doesNotContain("e8");
+      }
+      for (String wrong : List.of("", " 1 --client d7", " --client d7 --principal other")) {
+        assertThat(as("root").exit(("connections close" + wrong).split(" ")))
+            .isEqualTo(ExitCode.USAGE);
+      }
+      run("connections close --client d7 --principal key-1");
+      assertThat(d7.getInputStream().read()).isNegative();
+      run("sessions delete d7 --principal key-1");
+      assertThat(run("sessions")).contains("e8").doesNotContain("d7");
+    }
+  }
+
+  @Test
+  void theJavaApiFindsAndRemovesADevice() throws IOException {
+    ConnectOptions options = ConnectOptions.to("127.0.0.1:" + server.port()).withApiKey("root");
+    try (BlipMQ client = BlipMQ.connect(options);
+        Socket d7 = device("d7");
+        Socket _ = device("e8")) {
+      Admin admin = client.admin();
+      List<ConnectionInfo> found = admin.connections("D7", 0, 9);
+      assertThat(found)
+          .map(one -> one.protocol() + " " + one.client() + " " + one.peer())
+          .containsExactly("mqtt d7 127.0.0.1:" + d7.getLocalPort());
+      assertThat(admin.connections("D7", found.getFirst().id(), 9)).isEmpty();
+      assertThat(admin.sessions("KEY", "d7", 9))
+          .containsExactly(new SessionInfo("e8", "e8", "key-1", true, 0));
+      assertThat(admin.closeConnections("d7", "")).isOne();
+      assertThat(d7.getInputStream().read()).isNegative();
+      assertThat(admin.deleteSession("d7", "other")).isFalse();
+      assertThat(admin.deleteSession("d7", "")).isTrue();
+      assertThat(admin.sessions("", "", 9)).map(SessionInfo::id).containsExactly("e8");
     }
   }
 

@@ -5,6 +5,7 @@ import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Cancellation;
+import io.blipmq.api.ConnectionInfo;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.DelayedMessage;
@@ -21,6 +22,7 @@ import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SeekPlan;
+import io.blipmq.api.SessionInfo;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicName;
@@ -235,6 +237,31 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
   @Override
   public JobPage jobs(String pattern, String group, JobQuery query) {
     return call(Operations.LIST_JOBS, pattern, group, query);
+  }
+
+  @Override
+  public List<SubscriptionStats> groups(String afterPattern, String afterGroup, int max) {
+    return call(Operations.LIST_GROUPS, afterPattern, afterGroup, max);
+  }
+
+  @Override
+  public List<ConnectionInfo> connections(String search, long after, int max) {
+    return call(Operations.LIST_CONNECTIONS, search, after, max);
+  }
+
+  @Override
+  public int closeConnections(String client, String principal) {
+    return call(Operations.CLOSE_CONNECTIONS, client, principal);
+  }
+
+  @Override
+  public List<SessionInfo> sessions(String search, String after, int max) {
+    return call(Operations.LIST_SESSIONS, search, after, max);
+  }
+
+  @Override
+  public boolean deleteSession(String client, String principal) {
+    return call(Operations.DELETE_SESSION, client, principal);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
@@ -108,6 +109,28 @@ final class RemoteGroupPermissionsIT {
         () -> lead.topics().deleteGroup("jobs", "globex-1"),
         () -> lead.admin().discardDeadLetters("jobs", "globex-1", DeadLetterSelection.all()));
     admin.seek("jobs", "acme-1", new StartPosition.Latest());
+  }
+
+  @Test
+  void listsAndDeletesOnlyItsOwnGroups() {
+    root.subscribe("other", "acme-1").close();
+    acme.subscribe("jobs", "acme-2").close();
+    Admin admin = acme.admin();
+    assertThat(admin.groups("", "", 9))
+        .map(one -> one.pattern() + " " + one.name())
+        .containsExactly("jobs acme-1", "jobs acme-2");
+    assertThat(admin.groups("jobs", "acme-1", 9))
+        .map(SubscriptionStats::name)
+        .containsOnly("acme-2");
+    refused(() -> admin.deleteGroup("jobs", "globex-1"));
+    assertThatThrownBy(() -> admin.deleteGroup("other", "acme-1"))
+        .isInstanceOf(BlipException.NotPermitted.class);
+
+    admin.deleteGroup("jobs", "acme-1");
+
+    assertThat(root.admin().groups("", "", 9))
+        .map(one -> one.pattern() + " " + one.name())
+        .containsExactly("jobs acme-2", "jobs globex-1", "other acme-1");
   }
 
   @Test

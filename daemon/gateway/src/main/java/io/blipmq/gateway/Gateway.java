@@ -143,7 +143,7 @@ public final class Gateway implements AutoCloseable {
       throws IOException {
     Protocols protocols = Protocols.all(config, more);
     return start(config, protocols, () -> broker, authenticator, false, Transport.best())
-        .explaining(broker.explainer());
+        .serving(broker);
   }
 
   /** Creates a gateway without listening sockets, for the connections from {@link NodeGateway}. */
@@ -166,19 +166,21 @@ public final class Gateway implements AutoCloseable {
     gateway.addresses.addAll(front.addresses());
     gateway.expiry.watch(front::certificates);
     gateway.expiry.watchReloads(front::reloadProblems);
-    return gateway.explaining(broker.explainer());
+    return gateway.serving(broker);
   }
 
   static Gateway start(
       GatewayConfig config, Broker broker, Authenticator authenticator, Transport transport)
       throws IOException {
     Protocols protocols = Protocols.all(config, List.of());
-    return start(config, protocols, () -> broker, authenticator, false, transport)
-        .explaining(broker.explainer());
+    return start(config, protocols, () -> broker, authenticator, false, transport).serving(broker);
   }
 
-  /** Adds the checks of connections to the broker's explainer. */
-  private Gateway explaining(Explainer explainer) {
+  /** Shows the clients to the broker's presence topic, administration and explainer. */
+  private Gateway serving(Broker broker) {
+    connections.presence().open(broker.protocolState().presence());
+    broker.admin().findClientsIn(new GatewayClients(broker, connections, protocols.sessions()));
+    Explainer explainer = broker.explainer();
     List<Check> checks =
         new ArrayList<>(
             List.of(

@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.MqttConfig;
@@ -139,6 +140,16 @@ final class Protocols {
         redis.close();
       }
     }
+  }
+
+  /** Returns the administration of MQTT sessions; throws if MQTT is not among the protocols. */
+  MqttAdministration sessions() {
+    for (Protocol protocol : all) {
+      if (protocol instanceof MqttProtocol mqtt) {
+        return mqtt.administration();
+      }
+    }
+    throw new IllegalStateException("this port does not serve MQTT");
   }
 
   /** Returns the ALPN identifiers. */

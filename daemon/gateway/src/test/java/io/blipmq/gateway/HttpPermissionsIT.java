@@ -147,9 +147,9 @@ final class HttpPermissionsIT {
           {"DELETE", "/api/v1/retained/none"},
           {"GET", "/api/v1/connections"},
           {"DELETE", "/api/v1/connections/0"},
+          {"DELETE", "/api/v1/connections?client=none"},
           {"GET", T + "in%2Fa/subscriptions"},
           {"POST", T + "in%2Fa/groups/g/resend"},
-          {"GET", "/api/v1/groups"},
           {"POST", T + "in%2Fa/groups/g/pause"},
           {"POST", T + "in%2Fa/groups/g/resume"},
           {"GET", "/api/v1/dead-letters"},
@@ -166,6 +166,10 @@ final class HttpPermissionsIT {
       assertThat(http.send(managed[0], managed[1], "", BOSS).status()).isNotEqualTo(403);
     }
     refused("GET", "/api/v1/live", "", SOME);
+    http.send("PUT", T + "in%2Fa/groups/g", "", ALL).expect(204);
+    http.send("PUT", T + "out%2Fa/groups/g", "", SOME).expect(204);
+    assertThat(http.get("/api/v1/groups", SOME).expect(200).json().findValuesAsString("topic"))
+        .containsExactly("out/a");
     refused("DELETE", T + "out%2Fa/groups/g", "", SOME);
     refused("PUT", T + "in%2Fa/groups/g", "", BOSS);
   }

@@ -161,6 +161,10 @@ final class OpenApiIT {
       call("connection", "delete", one, http.send("DELETE", connections + "/" + id, ""));
       peer.expectClosed();
     }
+    try (MqttPeer peer = MqttPeer.five(server.port(), "two")) {
+      call("client", "delete", connections, http.send("DELETE", connections + "?client=two", ""));
+      peer.expectClosed();
+    }
   }
 
   private void mqtt() {

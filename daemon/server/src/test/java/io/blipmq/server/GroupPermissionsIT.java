@@ -91,6 +91,35 @@ final class GroupPermissionsIT {
   }
 
   @Test
+  void listsAndDeletesOnlyTheGroupsThatItMayCreate() throws Exception {
+    root.call(204, "PUT", "topics/own/groups/globex-2", "");
+    root.call(204, "PUT", "topics/%24SYS%2F%23/groups/acme-secret", "");
+    acme.call(204, "PUT", "topics/own/groups/acme-2", "");
+    root.call(200, "POST", "topics/own/messages", "news");
+    for (String query : List.of("", "?totals=false", "?sort=lag", "?search=2&limit=1")) {
+      assertThat(acme.call(200, "GET", "groups" + query, "").toString())
+          .contains("acme-2")
+          .doesNotContain("globex", "secret");
+    }
+    for (String query : List.of("", "?dry_run=true")) {
+      acme.call(403, "DELETE", "topics/own/groups/globex-2" + query, "");
+      acme.call(403, "DELETE", "topics/own/groups/globex-missing" + query, "");
+      acme.call(403, "DELETE", "topics/%24SYS%2F%23/groups/acme-secret" + query, "");
+    }
+    String own = "topics/own/groups/acme-2";
+    String every = "{\"name\":\"every\",\"subscribe\":[\"own\"]}";
+    new ApiClient(server.port(), root.call(200, "POST", "keys", every).get("key").asString())
+        .call(403, "DELETE", own, "");
+    assertThat(acme.call(200, "DELETE", own + "?dry_run=true", "").get("messages").asInt()).isOne();
+    acme.call(204, "DELETE", own, "");
+    root.call(410, "GET", own, "");
+
+    redis("root", "XGROUP CREATE shared/stream globex-1 0 MKSTREAM");
+    redis("acme", "XGROUP CREATE shared/stream acme-1 0");
+    assertThat(redis("acme", "XGROUP DESTROY shared/stream acme-1")).isEqualTo(":1\r\n");
+  }
+
+  @Test
   void mqttSharedSubscriptionsOfAUser() throws Exception {
     try (RawClient device = new RawClient(server.port())) {
       String login = text("MQTT") + "\4\302\0\0" + text("phone") + text("anna") + text("secret");

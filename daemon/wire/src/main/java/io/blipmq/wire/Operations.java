@@ -44,6 +44,7 @@ import static io.blipmq.wire.Results.SNAPSHOT;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
+import io.blipmq.api.ConnectionInfo;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.Explanation;
@@ -56,6 +57,7 @@ import io.blipmq.api.Purge;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SeekPlan;
+import io.blipmq.api.SessionInfo;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.internal.BackupSource;
@@ -112,6 +114,14 @@ public final class Operations {
       ADMIN.change("group.alter", PATTERN, GROUP, Arguments.GROUP_SETTINGS, Admin::alterGroup);
   public static final Operation<SubscriptionStats> GROUP_STATS =
       ADMIN.add("group.stats", PATTERN, GROUP, Admin::groupStats, Results.GROUP_STATS);
+  public static final Operation<List<SubscriptionStats>> LIST_GROUPS =
+      ADMIN.add(
+          "group.list",
+          text("after_pattern").or(""),
+          text("after_group").or(""),
+          MAX,
+          Admin::groups,
+          Results.GROUP_STATS.page());
   public static final Operation<JobPage> LIST_JOBS =
       ADMIN.add("group.jobs", PATTERN, GROUP, JOB_QUERY, Admin::jobs, JOB_PAGE);
   public static final Operation<Boolean> PAUSE_GROUP =
@@ -153,6 +163,27 @@ public final class Operations {
       ADMIN
           .at(HttpRoute.of("DELETE", "delayed/{id}", 204, MANAGE).orMissing(NO_DELAYED))
           .add("delayed.cancel", DELAYED_ID, Admin::cancelDelayed, CHANGED);
+
+  // ---- connections and sessions
+
+  private static final Shape<String> SEARCH = text("search").or("");
+  private static final Shape<String> CLIENT = text("client");
+  private static final Shape<String> PRINCIPAL = text("principal").or("");
+
+  public static final Operation<List<ConnectionInfo>> LIST_CONNECTIONS =
+      ADMIN.add(
+          "connections.list",
+          SEARCH,
+          number("after").or(0L),
+          MAX,
+          Admin::connections,
+          Results.CONNECTION.page());
+  public static final Operation<Integer> CLOSE_CONNECTIONS =
+      ADMIN.add("connections.close", CLIENT, PRINCIPAL, Admin::closeConnections, integer("closed"));
+  public static final Operation<List<SessionInfo>> LIST_SESSIONS =
+      ADMIN.add("sessions.list", SEARCH, AFTER, MAX, Admin::sessions, Results.SESSION.page());
+  public static final Operation<Boolean> DELETE_SESSION =
+      ADMIN.add("sessions.delete", CLIENT, PRINCIPAL, Admin::deleteSession, CHANGED);
 
   // ---- schedules
 

@@ -18,6 +18,7 @@ import static io.blipmq.wire.Property.text;
 import static io.blipmq.wire.Property.time;
 
 import io.blipmq.api.Cancellation;
+import io.blipmq.api.ConnectionInfo;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.Explanation;
@@ -30,6 +31,7 @@ import io.blipmq.api.MessagePage;
 import io.blipmq.api.Purge;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.SeekPlan;
+import io.blipmq.api.SessionInfo;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.internal.BackupSource.Snapshot;
 import java.time.Instant;
@@ -112,6 +114,25 @@ public final class Results {
             f.field(integer("size").tagsOnly(), DelayedMessage::size),
             message);
       });
+
+  static final Shape<ConnectionInfo> CONNECTION =
+      Shape.of(f ->
+          new ConnectionInfo(
+              f.field(number("id"), ConnectionInfo::id),
+              f.field(text("protocol"), ConnectionInfo::protocol),
+              f.field(text("client"), ConnectionInfo::client),
+              f.field(text("principal"), ConnectionInfo::principal),
+              f.field(text("peer"), ConnectionInfo::peer),
+              f.field(time("since_ms", "since"), ConnectionInfo::since)));
+
+  static final Shape<SessionInfo> SESSION =
+      Shape.of(f ->
+          new SessionInfo(
+              f.field(text("id"), SessionInfo::id),
+              f.field(text("client"), SessionInfo::client),
+              f.field(text("principal"), SessionInfo::principal),
+              f.field(bit("connected"), SessionInfo::connected),
+              f.field(number("queued"), SessionInfo::queued)));
 
   /** The statistics of a subscription, without its positions. A missing figure is 0. */
   public static final Shape<SubscriptionStats> GROUP_STATS =

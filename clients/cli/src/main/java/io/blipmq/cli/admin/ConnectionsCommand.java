@@ -1,5 +1,7 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
@@ -7,8 +9,13 @@ import io.blipmq.cli.command.TextTable;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
@@ -25,12 +32,15 @@ import tools.jackson.databind.JsonNode;
       "",
       "Examples:",
       "  blipmq connections",
+      "  blipmq connections --search sensor",
       "  blipmq connections close 17"
     })
 public final class ConnectionsCommand implements Callable<Integer> {
   private static final String CONNECTIONS = "connections";
 
   private final Blipmq blipmq;
+
+  @Mixin private SearchOption search = new SearchOption();
 
   public ConnectionsCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
@@ -42,7 +52,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
         new TextTable(
             "id", "peer", "protocol", "key", "client", "received", "sent", "buffered", "waits for");
     var listing = new Listing(blipmq, table.withOptional("sent", "received"));
-    for (JsonNode each : blipmq.api().list(CONNECTIONS, HttpApi.path(CONNECTIONS))) {
+    for (JsonNode each : blipmq.api().list(CONNECTIONS, search.in(HttpApi.path(CONNECTIONS)))) {
       listing.add(
           each,
           each.path("id").asString(),
@@ -62,17 +72,43 @@ public final class ConnectionsCommand implements Callable<Integer> {
   @Command(
       name = "close",
       description = "Closes a connection. The client is free to reconnect.",
-      footer = {"", "Example:", "  blipmq connections close 17"})
+      footer = {
+        "",
+        "Examples:",
+        "  blipmq connections close 17",
+        "  blipmq connections close --client sensor-7"
+      })
   Integer close(
       @Parameters(
               index = "0",
+              arity = "0..1",
               paramLabel = "<id>",
               description = "The connection id, as shown by `blipmq connections`.")
-          long id)
+          @Nullable Long id,
+      @Option(
+              names = "--client",
+              paramLabel = "CLIENT",
+              description = "Close the connections with this client ID instead.")
+          @Nullable String client,
+      @Mixin PrincipalOption principal)
       throws IOException {
-    blipmq.api().send("DELETE", HttpApi.path(CONNECTIONS, Long.toString(id)));
+    if (id == null && client != null) {
+      Map<String, String> query = new TreeMap<>(principal.parameters());
+      query.put("client", client);
+      String path = HttpApi.query(HttpApi.path(CONNECTIONS), query);
+      long closed = blipmq.api().send("DELETE", path).path("closed").asLong();
+      blipmq.done(
+          new JsonWriter().beginObject().name("client").value(client).name("closed").value(true),
+          "closed " + Plural.of(closed, "connection") + " of " + client);
+      return ExitCode.OK;
+    }
+    if (id == null || client != null || !principal.parameters().isEmpty()) {
+      throw new BlipException.InvalidRequest(
+          "give either a connection id, or --client with an optional --principal");
+    }
+    blipmq.api().send("DELETE", HttpApi.path(CONNECTIONS, id.toString()));
     blipmq.done(
-        new JsonWriter().beginObject().name("id").value(id).name("closed").value(true),
+        new JsonWriter().beginObject().name("id").value(id.longValue()).name("closed").value(true),
         "closed connection " + id);
     return ExitCode.OK;
   }

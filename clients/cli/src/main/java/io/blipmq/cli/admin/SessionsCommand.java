@@ -18,11 +18,19 @@ import tools.jackson.databind.JsonNode;
     name = "sessions",
     synopsisSubcommandLabel = "[list|delete]",
     description = "Lists and deletes persistent MQTT sessions.",
-    footer = {"", "Examples:", "  blipmq sessions", "  blipmq sessions delete sensor-7"})
+    footer = {
+      "",
+      "Examples:",
+      "  blipmq sessions",
+      "  blipmq sessions --search sensor",
+      "  blipmq sessions delete sensor-7"
+    })
 public final class SessionsCommand implements Callable<Integer> {
   private static final String SESSIONS = "sessions";
 
   private final Blipmq blipmq;
+
+  @Mixin private SearchOption search = new SearchOption();
 
   public SessionsCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
@@ -32,7 +40,7 @@ public final class SessionsCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var listing =
         new Listing(blipmq, "client", "queued", "subscriptions", "offline since", "expires");
-    for (JsonNode each : blipmq.api().list(SESSIONS, HttpApi.path(SESSIONS))) {
+    for (JsonNode each : blipmq.api().list(SESSIONS, search.in(HttpApi.path(SESSIONS)))) {
       listing.add(
           each,
           each.path("client").asString(),
@@ -58,9 +66,11 @@ public final class SessionsCommand implements Callable<Integer> {
   Integer delete(
       @Parameters(index = "0", paramLabel = "<client>", description = "The client identifier.")
           String client,
+      @Mixin PrincipalOption principal,
       @Mixin DeletionOptions removal)
       throws IOException {
-    if (!removal.delete(blipmq, HttpApi.path(SESSIONS, client), "the session of " + client)) {
+    String path = HttpApi.query(HttpApi.path(SESSIONS, client), principal.parameters());
+    if (!removal.delete(blipmq, path, "the session of " + client)) {
       return ExitCode.OK;
     }
     blipmq.done(

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.ConnectionInfo;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Token;
@@ -51,6 +52,10 @@ public final class ClientConnection {
   private volatile @Nullable Incidents incidents;
   private volatile boolean announced;
   private volatile boolean loginEnded;
+
+  /** The identity that {@link Presence} knows; null before the login and after the end. */
+  private volatile @Nullable Peer present;
+
   private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
 
   /** Counts attempts to publish, and may wrap around. Only its event loop uses it. */
@@ -186,6 +191,38 @@ public final class ClientConnection {
     }
   }
 
+  /** Reports that the client is accepted. A new name or login counts as a new connection. */
+  void arrived(Presence presence) {
+    Peer before = present;
+    Peer now = peer;
+    if (before == null
+        || !before.client().equals(now.client())
+        || !before.principal().name().equals(now.principal().name())) {
+      leave(presence, "changed");
+      present = now;
+      presence.report("connected", () -> info(now), "");
+    }
+  }
+
+  /** Reports the end of a client that has {@linkplain #arrived arrived}. */
+  void left(Presence presence) {
+    leave(presence, closingCause().orElse(Cause.CLOSED).code());
+  }
+
+  private void leave(Presence presence, String reason) {
+    Peer before = present;
+    if (before != null) {
+      present = null;
+      presence.report("disconnected", () -> info(before), reason);
+    }
+  }
+
+  /** Returns the connection as {@link Presence} knows it; null if it does not. */
+  @Nullable ConnectionInfo present() {
+    Peer known = present;
+    return known == null ? null : info(known);
+  }
+
   /** Sets the source of its subscription count. */
   public void countSubscriptions(IntSupplier count) {
     subscriptions = count;
@@ -213,6 +250,17 @@ public final class ClientConnection {
   /** Returns the connection's id, which increases with each connection; 0 before admission. */
   public long id() {
     return id;
+  }
+
+  /** Returns the connection's identity, with the client ID that the device uses. */
+  public ConnectionInfo info() {
+    return info(peer);
+  }
+
+  private ConnectionInfo info(Peer known) {
+    String principal = known.principal().name();
+    String client = Token.redact(SessionIds.clientId(known.client(), principal));
+    return new ConnectionInfo(id, known.protocol(), client, principal, address(), since);
   }
 
   /** The peer's address and port. */

@@ -204,6 +204,14 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     if (isAuthorized() && HandshakeTimeout.met(context)) {
       services.stats().log().connected(client);
     }
+    if (isAuthorized() && isAccepted() && !ended) {
+      client.arrived(services.connections().presence());
+    }
+  }
+
+  /** Returns false while the protocol may still refuse a client that has logged in. */
+  protected boolean isAccepted() {
+    return true;
   }
 
   // ---- the channel
@@ -240,6 +248,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     if (!ended) {
       ended = true;
       try {
+        // This comes first, so that it precedes the event of a connection that takes over.
+        client.left(services.connections().presence());
         closed();
       } finally {
         release();

@@ -31,6 +31,7 @@ public final class Connections {
   private final SequencedSet<Channel> withToken = new LinkedHashSet<>();
   private final Pacing pacing = new Pacing();
   private final Claims claims = new Claims();
+  private final Presence presence = new Presence(this::all);
   private final BridgeNames bridgeNames = new BridgeNames(System::nanoTime);
   private final int most;
   private final boolean evictsOldest;
@@ -55,6 +56,10 @@ public final class Connections {
 
   public BridgeNames bridgeNames() {
     return bridgeNames;
+  }
+
+  public Presence presence() {
+    return presence;
   }
 
   Pacing pacing() {

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.core.admin.ClientSearch;
 import io.blipmq.core.port.RecordedListener;
 import java.time.Instant;
 import java.util.List;
@@ -27,8 +28,11 @@ public interface MqttAdministration {
       Optional<Instant> expires,
       Map<String, Integer> subscriptions) {}
 
-  /** Returns the sessions whose client identifiers sort after the given one. */
-  List<KeptSession> sessions(String after, int most);
+  /** Returns the matching sessions whose identifiers sort after the given one. */
+  List<KeptSession> sessions(ClientSearch search, String after, int most);
+
+  /** Returns the sessions that have this identifier, or this client ID; see {@link SessionIds}. */
+  List<KeptSession> sessionsOf(String client);
 
   /**
    * Ends a session, drops its backlog, and disconnects its client.

@@ -79,6 +79,19 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public boolean mayCreateGroup(String pattern, String name) {
+    return !pattern.isEmpty()
+        && !isPassive()
+        && access.usesGroup(name)
+        && access.subscribes(pattern);
+  }
+
+  @Override
+  public boolean ownsGroup(String pattern, String name) {
+    return access.principal().permissions().limitsGroups() && mayCreateGroup(pattern, name);
+  }
+
+  @Override
   public boolean mayManage() {
     return access.principal().permissions().mayManage();
   }

@@ -20,8 +20,8 @@
  *
  * <p>{@code PendingInput} keeps a connection open until its received input has been handled. A
  * protocol gives the reason for each close, refusal and drop to {@code ClientConnection}, and
- * {@code Incidents} counts and logs it. In a shutdown, {@code CleanStop} waits for running jobs,
- * and then sends the subscribers their last messages.
+ * {@code Incidents} counts and logs it. {@code Presence} reports logins and ends. In a shutdown,
+ * {@code CleanStop} waits for running jobs, and then sends the subscribers their last messages.
  *
  * <p>A connection belongs to one event loop at a time, which never blocks: all of a connection's
  * code runs there, except {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to another

@@ -2,11 +2,11 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
-import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.SessionIds;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates a CONNECT, and holds the negotiated terms of the connection.
  *
- * @param clientId the identifier of the client's session; see {@link #sessionId}
+ * @param clientId the identifier of the client's session; see {@link SessionIds}
  * @param assigned the identifier that the server has assigned; null if the client has chosen one
  * @param shortened whether the session expiry is shorter than the client asked for
  * @param keepAliveSeconds 0 for none
@@ -121,24 +121,12 @@ record ConnectAdmission(
     }
     String clientId = assigned || token ? newClientId() : connect.clientId();
     return new ConnectAdmission(
-        sessionId(clientId, access.principal()),
+        SessionIds.of(clientId, access.principal().name()),
         assigned ? clientId : null,
         expiry,
         expiry < asked,
         keepAlive,
         terms);
-  }
-
-  /**
-   * Gives each subject of a JWT identifiers of its own, so that nobody can keep it out by using its
-   * identifier first. Journals hold the result.
-   */
-  private static String sessionId(String clientId, Principal principal) {
-    return principal.isJwt()
-        ? clientId
-            + "@"
-            + PrivateReplies.owner(principal.name()).replace('+', '-').replace('/', '_')
-        : clientId;
   }
 
   private static void checkClientId(ClientPacket.Connect connect, boolean five) {

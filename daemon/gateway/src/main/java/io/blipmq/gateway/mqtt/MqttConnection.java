@@ -137,6 +137,11 @@ final class MqttConnection extends StreamConnection {
     }
   }
 
+  @Override
+  protected boolean isAccepted() {
+    return acknowledged;
+  }
+
   // ---- the session
 
   /** Returns the refusal, if any. */
@@ -307,6 +312,7 @@ final class MqttConnection extends StreamConnection {
     }
     // From here on nothing can fail [MQTT-3.14.0-1].
     acknowledged = true;
+    introduced(admitted.clientId());
     admitted.acknowledge(
         outbound().buffer(),
         opening,

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
+import io.blipmq.core.admin.ClientSearch;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.gateway.connection.MqttAdministration;
 import java.util.List;
@@ -12,8 +13,13 @@ import java.util.function.Supplier;
  */
 record SessionAdministration(Supplier<MqttContext> context) implements MqttAdministration {
   @Override
-  public List<KeptSession> sessions(String after, int most) {
-    return context.get().store().list(after, most);
+  public List<KeptSession> sessions(ClientSearch search, String after, int most) {
+    return context.get().store().list(search, after, most);
+  }
+
+  @Override
+  public List<KeptSession> sessionsOf(String client) {
+    return context.get().store().listOf(client);
   }
 
   @Override

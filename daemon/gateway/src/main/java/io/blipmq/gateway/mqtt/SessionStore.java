@@ -3,9 +3,11 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.ClientSearch;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.MqttAdministration.KeptSession;
+import io.blipmq.gateway.connection.SessionIds;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Stores persistent sessions in the engine's tables. Other sessions are not stored. Any thread, but
@@ -190,11 +193,33 @@ final class SessionStore {
   }
 
   /** Lists sessions by client identifier, from the tables alone. */
-  List<KeptSession> list(String after, int most) {
+  List<KeptSession> list(ClientSearch search, String after, int most) {
     return sessions.entries().tailMap(after, false).entrySet().stream()
+        .filter(entry ->
+            search.matches(clientId(entry), owner(entry.getValue()))
+                || search.text().equals(entry.getKey()))
         .limit(most)
         .map(entry -> kept(entry.getKey(), entry.getValue()))
         .toList();
+  }
+
+  /** Returns the sessions that have this identifier, or this client ID. */
+  List<KeptSession> listOf(String client) {
+    String prefix = client + SessionIds.SEPARATOR;
+    return Stream.concat(
+            sessions.entries().subMap(client, true, client, true).entrySet().stream(),
+            sessions.entries().subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+                .filter(entry -> clientId(entry).equals(client)))
+        .map(entry -> kept(entry.getKey(), entry.getValue()))
+        .toList();
+  }
+
+  private static String clientId(Map.Entry<String, Message> entry) {
+    return SessionIds.clientId(entry.getKey(), owner(entry.getValue()));
+  }
+
+  private static String owner(Message value) {
+    return value.headers().get(OWNER).orElse("");
   }
 
   private KeptSession kept(String id, Message value) {
@@ -211,7 +236,7 @@ final class SessionStore {
     Optional<Instant> gone = Optional.of(since).filter(at -> at > 0).map(Instant::ofEpochMilli);
     return new KeptSession(
         id,
-        value.headers().get(OWNER).orElse(""),
+        owner(value),
         gone,
         gone.filter(at -> expirySeconds != Session.FOREVER)
             .map(at -> at.plusSeconds(expirySeconds)),

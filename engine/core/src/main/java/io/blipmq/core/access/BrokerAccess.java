@@ -147,7 +147,7 @@ public final class BrokerAccess {
     caller.checkSubscribe(filter);
     ConsumerState consumer = attacher.attach("", Optional.empty(), options, ready);
     try {
-      registry.addFilter(consumer, filter);
+      attacher.addFilter(consumer, filter);
     } catch (BlipException e) {
       registry.unsubscribe(consumer);
       throw e;
@@ -373,11 +373,13 @@ public final class BrokerAccess {
     return true;
   }
 
-  /** Like {@link #deleteTopic}, for one group. */
+  /** Like {@link #deleteTopic}, for one group. A caller may also delete a group that it owns. */
   public boolean deleteGroup(
       String topic, String name, Predicate<String> ownGroup, RecordedListener recorded) {
     caller.checkGroup(name);
-    checkDestroy(topic, ownGroup);
+    if (!caller.ownsGroup(topic, name)) {
+      checkDestroy(topic, ownGroup);
+    }
     if (!registry.deleteGroup(topic, name)) {
       return false;
     }

@@ -37,7 +37,7 @@ public final class FilterAccess {
   /** Adds a filter, if the caller may subscribe to it. */
   public void add(ConsumerState consumer, String filter) {
     caller.checkSubscribeFiltered(filter);
-    registry.addFilter(consumer, filter);
+    new Attacher(registry, caller).addFilter(consumer, filter);
   }
 
   /**

@@ -10,6 +10,7 @@ import io.blipmq.core.admin.MirroredTopics;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.registry.LoneStart;
+import io.blipmq.core.registry.PresenceFeed;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.table.Table;
@@ -92,6 +93,11 @@ public final class ProtocolState {
   public BrokerTopic systemTopic(String name) {
     requireOwn(name.startsWith("$SYS/"), "topic " + name);
     return registry.ownTopic(name);
+  }
+
+  /** Returns the feed to which connections report. */
+  public PresenceFeed presence() {
+    return registry.presence();
   }
 
   /** Returns the number of topics that have a retained message. */

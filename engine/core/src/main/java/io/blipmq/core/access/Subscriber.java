@@ -78,6 +78,7 @@ public final class Subscriber {
   private @Nullable SubscriberSink sink;
 
   private boolean pollsAgain;
+  private boolean readsPresence;
 
   /** Whether the old bookmark must stay in use, because only it leads to a gap that is untold. */
   private boolean holdsBookmark;
@@ -120,8 +121,21 @@ public final class Subscriber {
   }
 
   static Subscriber open(Registry registry, Caller caller, Request asked, Runnable ready) {
-    Request request = permitted(new Attacher(registry, caller), asked);
+    var attacher = new Attacher(registry, caller);
+    Request request = permitted(attacher, asked);
     check(request);
+    if (request.patterns.stream().noneMatch(attacher::readsPresence)) {
+      return attach(registry, caller, request, ready);
+    }
+    attacher.createPresence();
+    Subscriber opened = attach(registry, caller, request, ready);
+    opened.readsPresence = true;
+    registry.presence().joined(request.after.isEmpty() && !Attacher.resumes(request.options));
+    return opened;
+  }
+
+  private static Subscriber attach(
+      Registry registry, Caller caller, Request request, Runnable ready) {
     Optional<Bookmark> after = request.after.map(Bookmark::parse);
     StartPosition latest = new StartPosition.Latest();
     StartPosition start = after.isPresent() ? latest : request.options.start().orElse(latest);
@@ -354,6 +368,9 @@ public final class Subscriber {
 
   private void tell(Gap gap) {
     holdsBookmark = false;
+    if (readsPresence) {
+      registry.presence().joined(true);
+    }
     if (state.isScanOwed() && phase != Phase.BEFORE_SCAN) {
       enter(Phase.BEFORE_SCAN);
     }

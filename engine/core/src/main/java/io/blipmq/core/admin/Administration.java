@@ -5,6 +5,7 @@ import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Cancellation;
+import io.blipmq.api.ConnectionInfo;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.DelayedMessage;
@@ -21,6 +22,7 @@ import io.blipmq.api.Purge;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SeekPlan;
+import io.blipmq.api.SessionInfo;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicName;
@@ -57,9 +59,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -90,7 +94,8 @@ public final class Administration
       ReentrantLock deadLetterLock,
       Semaphore browsers,
       Map<String, Backups.Open> backups,
-      MirroredTopics mirrored) {}
+      MirroredTopics mirrored,
+      AtomicReference<ClientDirectory> directory) {}
 
   private final Registry registry;
   private final Shared shared;
@@ -107,7 +112,8 @@ public final class Administration
             new ReentrantLock(),
             new Semaphore(MAX_BROWSERS, true),
             new ConcurrentHashMap<>(),
-            new MirroredTopics()),
+            new MirroredTopics(),
+            new AtomicReference<>(new ClientDirectory() {})),
         LocalCaller.BROKER,
         change -> {});
   }
@@ -384,12 +390,52 @@ public final class Administration
         .orElse(message.ttlMillis());
   }
 
+  // ---- connections and sessions
+
+  /** Sets where all callers find the connections and sessions. */
+  public void findClientsIn(ClientDirectory directory) {
+    caller.checkManage();
+    shared.directory().set(directory);
+  }
+
+  private ConnectionAdministration connected() {
+    ClientDirectory directory = Objects.requireNonNull(shared.directory().get());
+    return new ConnectionAdministration(directory, clients(), caller);
+  }
+
+  @Override
+  public List<ConnectionInfo> connections(String search, long after, int max) {
+    return connected().connections(new ClientSearch(search), after, pageSize(max));
+  }
+
+  @Override
+  public int closeConnections(String client, String principal) {
+    return connected().close(client, principal);
+  }
+
+  @Override
+  public List<SessionInfo> sessions(String search, String after, int max) {
+    return connected().sessions(new ClientSearch(search), after, pageSize(max));
+  }
+
+  /** Returns the id of the session that {@link #deleteSession} would delete. */
+  public Optional<String> sessionId(String client, String principal) {
+    return connected().sessionId(client, principal);
+  }
+
+  @Override
+  public boolean deleteSession(String client, String principal) {
+    return connected().deleteSession(client, principal);
+  }
+
   // ---- groups
 
   @Override
   public void deleteGroup(String topicOrPattern, String group) {
-    beginChange();
-    caller.checkGroup(group);
+    checkDeleteGroup(topicOrPattern, group);
+    if (deferred == null) {
+      LogThread.checkMayWait();
+    }
     if (!registry.deleteGroup(topicOrPattern, group)) {
       throw registry.subscriptions().noGroup(topicOrPattern, group);
     }
@@ -398,9 +444,26 @@ public final class Administration
 
   /** Returns what the deletion of a group would take. */
   public DeletionScope scopeOfGroup(String topicOrPattern, String group) {
-    caller.checkManage();
-    caller.checkGroup(group);
+    checkDeleteGroup(topicOrPattern, group);
     return DeletionScope.ofGroup(registry, group(topicOrPattern, group));
+  }
+
+  private void checkDeleteGroup(String pattern, String group) {
+    caller.checkGroup(group);
+    if (!caller.ownsGroup(pattern, group)) {
+      caller.checkManage();
+    }
+  }
+
+  /** Returns whether the caller may see a group's figures. */
+  public boolean seesGroup(String pattern, String group) {
+    return caller.mayWatch() || caller.mayCreateGroup(pattern, group);
+  }
+
+  private void checkSeesGroup(String pattern, String group) {
+    if (!seesGroup(pattern, group)) {
+      caller.checkWatch();
+    }
   }
 
   /** Returns what the deletion of a persistent MQTT session would take. */
@@ -444,7 +507,7 @@ public final class Administration
 
   /** Returns the status of a group; empty if there is no such group. */
   public Optional<GroupStatus> groupStatus(String topicOrPattern, String group) {
-    caller.checkWatch();
+    checkSeesGroup(topicOrPattern, group);
     return registry
         .subscriptions()
         .named(topicOrPattern, group)
@@ -453,19 +516,28 @@ public final class Administration
 
   @Override
   public SubscriptionStats groupStats(String topicOrPattern, String group) {
-    caller.checkWatch();
+    checkSeesGroup(topicOrPattern, group);
     return SubscriptionTotals.of(group(topicOrPattern, group)).stats();
   }
 
+  @Override
+  public List<SubscriptionStats> groups(String afterPattern, String afterGroup, int max) {
+    BiPredicate<String, String> later =
+        (pattern, group) ->
+            pattern.equals(afterPattern)
+                ? group.compareTo(afterGroup) > 0
+                : pattern.compareTo(afterPattern) > 0;
+    return groupTotals("", later).limit(pageSize(max)).map(GroupTotals::stats).toList();
+  }
+
   /**
-   * Lazily returns the totals of the groups whose pattern and name are wanted, sorted by both.
+   * Lazily returns the totals of the wanted groups that the caller sees, by pattern and name.
    *
    * @param prefix of the group's pattern, or of a topic that it reads
    */
   public Stream<GroupTotals> groupTotals(String prefix, BiPredicate<String, String> wanted) {
-    caller.checkWatch();
     LogThread.checkMayWait();
-    return GroupTotals.all(registry, prefix, wanted);
+    return GroupTotals.all(registry, prefix, wanted.and(this::seesGroup));
   }
 
   /** Lazily returns the totals of all groups and persistent MQTT sessions. */
@@ -474,13 +546,16 @@ public final class Administration
     return GroupTotals.named(registry).map(one -> SubscriptionTotals.of(one).stats());
   }
 
-  /** Lazily returns the wanted topics with a prefix and their groups, sorted by name. */
+  /**
+   * Lazily returns the wanted topics with a prefix and their groups, sorted by name. The protocol
+   * must hide the groups that the caller does not {@linkplain #seesGroup see}.
+   */
   public Stream<TopicStats> groupsByTopic(String prefix, Predicate<String> wanted) {
-    caller.checkWatch();
     var listing = new TopicListing(registry);
     return listing
         .entries(prefix, "")
         .filter(entry -> wanted.test(entry.name()))
+        .filter(entry -> caller.mayWatch() || caller.mayRead(entry.name()))
         .map(entry ->
             entry instanceof BrokerTopic topic
                 ? TopicListing.stats(
@@ -588,7 +663,7 @@ public final class Administration
 
   /** Returns the number of a group's pending dead letters from one topic. Does not wait. */
   public long pendingDeadLetters(String topic, String group) {
-    caller.checkWatch();
+    checkSeesGroup(topic, group);
     return registry.deadLetters().count(topic, group);
   }
 

@@ -55,6 +55,19 @@ public interface Caller {
     return true;
   }
 
+  /** Returns whether the caller may create this group. An empty pattern is a session's. */
+  default boolean mayCreateGroup(String pattern, String name) {
+    return mayManage();
+  }
+
+  /**
+   * Returns whether the caller may create this group, and only groups with certain names. A caller
+   * that may use every group owns none.
+   */
+  default boolean ownsGroup(String pattern, String name) {
+    return false;
+  }
+
   boolean mayManage();
 
   boolean mayWatch();

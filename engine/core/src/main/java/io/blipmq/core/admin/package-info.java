@@ -8,6 +8,7 @@
  *        ├──▶ TopicListing, Previews, DeletionScope, MessageBrowser, GroupTotals
  *        ├──▶ DeadLetterListing, GroupDeadLetters ──▶ DeadLetterQueue
  *        ├──▶ ScheduleAdministration, ClientAdministration, Backups
+ *        ├──▶ ConnectionAdministration ──▶ ClientDirectory, which the gateway implements
  *        └──▶ registry.Registry
  * </pre>
  *

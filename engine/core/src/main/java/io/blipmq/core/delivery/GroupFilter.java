@@ -6,11 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The filter that a subscription applies to all its consumers. Guarded by its lock. */
 final class GroupFilter {
+  private final String pattern;
   private MessageFilter current;
   private long skipped;
 
-  GroupFilter(MessageFilter stored) {
-    this.current = stored;
+  GroupFilter(String pattern, MessageFilter stored) {
+    this.pattern = pattern;
+    this.current = stored.on(pattern);
   }
 
   MessageFilter current() {
@@ -36,6 +38,6 @@ final class GroupFilter {
 
   /** Replaces the filter, whoever is attached. */
   void declare(MessageFilter declared) {
-    current = declared;
+    current = declared.on(pattern);
   }
 }

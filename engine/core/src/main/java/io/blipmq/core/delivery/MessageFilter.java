@@ -25,16 +25,21 @@ public final class MessageFilter implements Predicate<Message> {
           "\\s*+(?:(key|header\\.[^\\s=!^]+)\\s*+"
               + "(?:(==|!=|\\^=)\\s*+(?:'((?:[^']++|'')*+)'\\s*+(&&|$)?)?)?)?");
 
+  /** Marks a message of the broker that concerns every reader of its system topic. */
+  public static final String UNFILTERED = "blip-unfiltered";
+
   private static final int MAX_QUOTED = 500;
 
   private final List<Condition> conditions;
+  private final boolean system;
   private final @Nullable RequiredPrefix requiredPrefix;
 
-  private MessageFilter(List<Condition> conditions) {
+  private MessageFilter(List<Condition> conditions, boolean system) {
     this.conditions = conditions;
+    this.system = system;
     this.requiredPrefix =
         conditions.stream()
-            .filter(condition -> !condition.operator.equals("!="))
+            .filter(condition -> !system && !condition.operator.equals("!="))
             .max(Comparator.comparingInt(condition -> condition.value.length()))
             .map(condition -> new RequiredPrefix(condition.header, condition.value))
             .orElse(null);
@@ -69,14 +74,19 @@ public final class MessageFilter implements Predicate<Message> {
       at = matcher.end();
       more = matcher.group(4).equals("&&");
     }
-    return new MessageFilter(List.copyOf(conditions));
+    return new MessageFilter(List.copyOf(conditions), false);
+  }
+
+  /** Returns the filter for a pattern. Under {@code $SYS/}, {@link #UNFILTERED} passes it. */
+  MessageFilter on(String pattern) {
+    return pattern.startsWith("$SYS/") ? new MessageFilter(conditions, true) : this;
   }
 
   @Override
   public boolean test(Message message) {
     for (Condition condition : conditions) {
       if (!condition.test(message)) {
-        return false;
+        return system && message.headers().getOrNull(UNFILTERED) != null;
       }
     }
     return true;

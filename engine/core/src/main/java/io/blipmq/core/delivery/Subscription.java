@@ -116,7 +116,7 @@ public final class Subscription {
     this.named = identity.group().isPresent();
     this.defaults = settings.resolved(isGroup());
     this.settings = defaults;
-    this.filter = new GroupFilter(MessageFilter.parse(identity.filter()));
+    this.filter = new GroupFilter(identity.pattern(), MessageFilter.parse(identity.filter()));
     this.services = services;
     this.deadLetters = deadLetters;
     this.journal = new SubscriptionJournal(this);

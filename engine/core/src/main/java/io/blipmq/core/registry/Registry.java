@@ -67,6 +67,7 @@ public final class Registry {
   private final TopicExpiry expiry;
   private final Handovers handovers;
   private final CrowdedNames crowdedNames = new CrowdedNames(this);
+  private final PresenceFeed presence = new PresenceFeed(this);
   private final MemoryReclaimer reclaimer;
   private final ReentrantLock registryLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -134,6 +135,10 @@ public final class Registry {
 
   public SubscriptionRegistry subscriptions() {
     return subscriptions;
+  }
+
+  public PresenceFeed presence() {
+    return presence;
   }
 
   public MemoryReclaimer reclaimer() {

@@ -68,11 +68,6 @@ public final class Api {
             get(ROOT + "/explain", watching(ExplainEndpoint::handle)),
             get(ROOT + "/live", watching(live::follow)),
             get(ROOT + "/history", watching(HistoryRequests::show)),
-            get(ROOT + "/connections", watching(ConnectionRequests::list)),
-            without(
-                HttpMethod.DELETE,
-                ROOT + "/connections/{connection}",
-                managing(ConnectionRequests::close)),
             get(ROOT + "/sessions", watching(sessions::list)),
             without(HttpMethod.DELETE, ROOT + "/sessions/{client}", managing(sessions::end)),
             get(ROOT + "/retained", watching(RetainedRequests::list)),
@@ -95,11 +90,12 @@ public final class Api {
                 HttpMethod.POST,
                 TOPIC + "/extend",
                 reading(new SettleEndpoint(receipts, Verb.EXTEND))),
-            get(ROOT + "/groups", watching(GroupList::answer)));
+            get(ROOT + "/groups", GroupList::answer));
     return new Routes(
         Stream.of(
                 own,
                 OperationEndpoint.routes(),
+                ConnectionRequests.routes(),
                 TopicRequests.routes(),
                 SubscriptionRequests.routes(),
                 DeadLetterRequests.routes(),

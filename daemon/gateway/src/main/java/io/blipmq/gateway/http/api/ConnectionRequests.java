@@ -1,16 +1,21 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.ConnectionInfo;
 import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.ClientSearch;
 import io.blipmq.gateway.connection.ClientConnection;
+import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.gateway.http.Values;
 import io.blipmq.wire.JsonWriter;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -31,15 +36,33 @@ final class ConnectionRequests {
 
   private ConnectionRequests() {}
 
+  static List<Route> routes() {
+    String all = Api.ROOT + "/connections";
+    return List.of(
+        Route.get(all, Endpoint.watching(ConnectionRequests::list)),
+        Route.without(HttpMethod.DELETE, all, Endpoint.managing(ConnectionRequests::closeClient)),
+        Route.without(
+            HttpMethod.DELETE,
+            all + "/{connection}",
+            Endpoint.managing(ConnectionRequests::close)));
+  }
+
   /** A connection with a copy of its figures, which must not change during a sort. */
   private record Row(
       ClientConnection connection,
+      ConnectionInfo info,
       long receivedBytes,
       long sentBytes,
       long bufferedBytes,
       int subscriptions) {
     Row(ClientConnection one) {
-      this(one, one.receivedBytes(), one.sentBytes(), one.bufferedBytes(), one.subscriptions());
+      this(
+          one,
+          one.info(),
+          one.receivedBytes(),
+          one.sentBytes(),
+          one.bufferedBytes(),
+          one.subscriptions());
     }
 
     long id() {
@@ -49,7 +72,8 @@ final class ConnectionRequests {
 
   static void list(Exchange exchange) {
     Query query = exchange.request().query();
-    query.allow(List.of("after", "limit", "sort"));
+    query.allow(List.of("after", "limit", "sort", "search"));
+    var search = new ClientSearch(query.text("search").orElse(""));
     Page page = Page.of(query);
     String sort = query.text("sort").orElse("id");
     long after = page.after().isEmpty() ? 0 : number("after", page.after());
@@ -58,6 +82,7 @@ final class ConnectionRequests {
           exchange.services().connections().all().stream()
               .filter(one -> one.id() > after)
               .map(Row::new)
+              .filter(row -> search.matches(row.info().client(), row.info().principal()))
               .sorted(order(sort, !page.after().isEmpty()))
               .limit(page.limit() + (sort.equals("id") ? 1L : 0))
               .toList();
@@ -100,8 +125,8 @@ final class ConnectionRequests {
     ClientConnection one = row.connection();
     json.beginObject().name("id").value(one.id()).name("peer").value(one.address());
     json.name("protocol").value(one.protocol()).name("principal").value(one.principal().name());
-    if (!one.client().isEmpty()) {
-      json.name("client").value(one.client());
+    if (!row.info().client().isEmpty()) {
+      json.name("client").value(row.info().client());
     }
     json.name("since").value(one.since().toString());
     json.name("received_bytes").value(row.receivedBytes());
@@ -133,6 +158,29 @@ final class ConnectionRequests {
     Api.admin(exchange).clients().change(event, recorded -> recorded.complete(null));
     exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));
     closed.close();
+  }
+
+  static void closeClient(Exchange exchange) {
+    Query query = exchange.request().query();
+    query.allow(List.of("client", "principal"));
+    String client = query.text("client").orElse("");
+    String principal = query.text("principal").orElse("");
+    Api.answer(
+        exchange,
+        admin -> {
+          int closed = admin.closeConnections(client, principal);
+          return closed == 0
+              ? missing("connection", client, principal)
+              : Response.json(json -> json.beginObject().name("closed").value(closed).endObject());
+        });
+  }
+
+  /** Returns the answer for a client that has no connection or no session. */
+  static Response missing(String kind, String client, String principal) {
+    String of = principal.isEmpty() ? "" : " of " + principal;
+    return Problem.of(
+            HttpResponseStatus.NOT_FOUND, "there is no " + kind + " for client " + client + of)
+        .response();
   }
 
   private static long number(String name, String text) {

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Lists the groups, each once with its totals, or on request once for each topic that it reads. The
- * list is sorted by topic and group, or by lag. It omits MQTT sessions and unnamed subscriptions.
- * Stateless.
+ * list is sorted by topic and group, or by lag. It omits MQTT sessions and unnamed subscriptions. A
+ * caller that may not watch gets only the groups that it may create. Stateless.
  */
 final class GroupList {
   private static final Comparator<Entry> BY_NAME =
@@ -134,6 +134,7 @@ final class GroupList {
             TopicJson.subscriptions(topic).stream()
                 .map(stats -> new Entry(topic.name(), stats, Optional.empty())))
         .filter(entry -> entry.isGroup() && isBehind(entry.topic(), entry.stats().name(), after))
-        .filter(entry -> wanted.test(entry.stats().pattern(), entry.stats().name()));
+        .filter(entry -> wanted.test(entry.stats().pattern(), entry.stats().name()))
+        .filter(entry -> admin.seesGroup(entry.stats().pattern(), entry.stats().name()));
   }
 }

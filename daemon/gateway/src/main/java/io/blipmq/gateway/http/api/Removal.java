@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The preview and the bound of a request that cannot spare later messages, such as the deletion of
@@ -40,8 +41,11 @@ record Removal(boolean dryRun, long atMost, Optional<String> expected) {
     }
   }
 
-  static Removal of(Query query) {
-    query.allow(List.of(TopicRequests.DRY_RUN, AT_MOST, EXPECT));
+  /** Reads the parameters of a deletion, which may also have the {@code other} ones. */
+  static Removal of(Query query, String... other) {
+    query.allow(
+        Stream.concat(Stream.of(TopicRequests.DRY_RUN, AT_MOST, EXPECT), Stream.of(other))
+            .toList());
     return new Removal(query.flag(TopicRequests.DRY_RUN), atMost(query), query.text(EXPECT));
   }
 

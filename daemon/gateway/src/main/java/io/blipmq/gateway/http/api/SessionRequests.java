@@ -1,29 +1,27 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.core.Broker;
-import io.blipmq.core.admin.Administration;
-import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.ClientSearch;
 import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.MqttAdministration.KeptSession;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
-import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 
 /** The routes that list and end persistent MQTT sessions. Any thread. */
 record SessionRequests(MqttAdministration mqtt) {
   void list(Exchange exchange) {
-    exchange.request().query().allow(List.of("after", "limit"));
+    exchange.request().query().allow(List.of("after", "limit", "search"));
+    var search = new ClientSearch(exchange.request().query().text("search").orElse(""));
     Page page = Page.of(exchange.request().query());
     exchange.answerSlowly(() -> {
-      List<KeptSession> found = mqtt.sessions(page.after(), page.limit() + 1);
+      List<KeptSession> found = mqtt.sessions(search, page.after(), page.limit() + 1);
       return Response.json(
           HttpResponseStatus.OK,
           Json.bytes(json -> {
@@ -64,23 +62,22 @@ record SessionRequests(MqttAdministration mqtt) {
   }
 
   void end(Exchange exchange) {
-    Removal removal = Removal.of(exchange.request().query());
+    Removal removal = Removal.of(exchange.request().query(), "principal");
     String client = exchange.request().path("client");
+    String principal = exchange.request().query().text("principal").orElse("");
     Broker broker = exchange.services().broker();
     Api.answer(
         exchange,
-        admin ->
-            removal.delete(
-                () -> admin.scopeOfSession(client),
-                () -> Removal.Preview.of(broker.lag("", client)),
-                () -> end(admin, client)));
-  }
-
-  private Response end(Administration admin, String client) {
-    AuditEvent event = new AuditEvent("session.ended", client, Map.of());
-    return admin.clients().change(event, recorded -> mqtt.endSession(client, recorded))
-        ? Response.empty(HttpResponseStatus.NO_CONTENT)
-        : Problem.of(HttpResponseStatus.NOT_FOUND, "there is no session for client " + client)
-            .response();
+        admin -> {
+          // No session has the empty identifier.
+          String id = admin.sessionId(client, principal).orElse("");
+          return removal.delete(
+              () -> admin.scopeOfSession(id),
+              () -> Removal.Preview.of(broker.lag("", id)),
+              () ->
+                  !id.isEmpty() && admin.deleteSession(id, principal)
+                      ? Response.empty(HttpResponseStatus.NO_CONTENT)
+                      : ConnectionRequests.missing("session", client, principal));
+        });
   }
 }

@@ -47,7 +47,7 @@ final class SubscriptionRequests {
         get(Api.GROUP + "/jobs", GroupJobRequests::list),
         get(Api.GROUP + "/attempts", watching(GroupJobRequests::attempts)),
         with(HttpMethod.PUT, Api.GROUP, Api.reading(SubscriptionRequests::put)),
-        without(HttpMethod.DELETE, Api.GROUP, managing(SubscriptionRequests::delete)),
+        without(HttpMethod.DELETE, Api.GROUP, SubscriptionRequests::delete),
         with(HttpMethod.POST, Api.GROUP + "/seek", Api.reading(SubscriptionRequests::seek)),
         without(HttpMethod.POST, Api.GROUP + "/resend", managing(SubscriptionRequests::resend)));
   }
