@@ -96,6 +96,9 @@ final class CountedTlsHandler extends SslHandler {
     }
     hello = Hello.ADMITTED;
     boolean established = handshakeFuture().isSuccess();
+    if (!established) {
+      ClientConnection.of(ctx.channel()).awaitsTurn(false);
+    }
     long unsent = unsentBytes(ctx);
     answered = false;
     if (firstRecord != null) {
@@ -122,6 +125,7 @@ final class CountedTlsHandler extends SslHandler {
   private void deferHello(ChannelHandlerContext ctx) {
     if (hello == Hello.EXPECTED) {
       hello = Hello.DEFERRED;
+      ClientConnection.of(ctx.channel()).awaitsTurn(true);
       ChannelExecutor executor = ChannelExecutor.of(ctx.channel());
       Runnable admit =
           () -> {

@@ -3,6 +3,7 @@ package io.blipmq.gateway;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.Heartbeat;
+import io.blipmq.gateway.connection.LoginStorm;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Routes.Route;
@@ -233,6 +234,11 @@ public final class NodeGateway implements AutoCloseable {
   /** Returns when the TLS files expire, including those for other nodes. */
   public List<CertificateExpiry> certificates() {
     return following.certificates();
+  }
+
+  /** Returns the counts of the clients that this node accepts as a follower. */
+  public LoginStorm loginStorm() {
+    return following.stats().loginStorm();
   }
 
   /** See {@link Gateway#reloadProblems}. */

@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -65,6 +66,26 @@ final class AdmissionIT {
       assertThat(mqtt.next().body()).as("server busy").startsWith("0089");
       assertThat(redis.next()).contains("too many password checks");
       redis.closed();
+    }
+  }
+
+  @Test
+  void clientsThatGiveUpBeforeTheirPasswordIsCheckedAreAStorm() {
+    try (RunningGateway server =
+        RunningGateway.with(NO_VALID_KEY.withUsers(NEVER_CHECKED), config -> config)) {
+      String login = MqttPeer.text("c") + MqttPeer.text("anna") + MqttPeer.text("secret");
+      for (int i = 0; i < 20; i++) {
+        MqttPeer.silent(server.port())
+            .send("10", MqttPeer.text("MQTT") + "05c2000000" + login)
+            .close();
+      }
+      await()
+          .untilAsserted(() ->
+              assertThat(server.broker().admin().explain().findings())
+                  .anySatisfy(finding -> {
+                    assertThat(finding.code()).isEqualTo("login-storm");
+                    assertThat(finding.why()).contains("20 waited for a password check");
+                  }));
     }
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.gateway;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.core.explain.Finding;
 import io.blipmq.gateway.connection.BufferMemory;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.auth.Authenticator;
@@ -34,21 +35,35 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which expensive steps wait for their turn. */
 final class DeferredStepsIT {
+  private static final int CLIENTS = 20;
+
   private final TlsCostIT.HeldBalance balance = new TlsCostIT.HeldBalance(new Semaphore(1_000));
   private final Transport held =
       new Transport(Transport.best().handlers(), Transport.best().listener(), _ -> balance);
 
-  /** Returns whether a client is answered that has hung up before its request is read. */
+  private Optional<Finding> storm = Optional.empty();
+
+  /** Returns whether clients are answered that have hung up before their request is read. */
   private boolean isAnsweredAfterHangUp(UnaryOperator<GatewayConfig> configure, byte[] request)
       throws IOException {
     try (RunningGateway server = RunningGateway.start(configure, held)) {
       balance.places().drainPermits();
-      try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-        socket.getOutputStream().write(request);
-        socket.shutdownOutput();
-        balance.places().release(1_000);
-        return socket.getInputStream().read() >= 0;
+      List<Socket> sockets = new ArrayList<>();
+      for (int i = 0; i < CLIENTS; i++) {
+        sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+        sockets.getLast().getOutputStream().write(request);
+        sockets.getLast().shutdownOutput();
       }
+      balance.places().release(1_000_000);
+      boolean answered = false;
+      for (Socket socket : sockets) {
+        try (socket) {
+          answered |= socket.getInputStream().read() >= 0;
+        }
+      }
+      server.gateway().close();
+      storm = server.gateway().stats().loginStorm().finding();
+      return answered;
     }
   }
 
@@ -67,6 +82,8 @@ final class DeferredStepsIT {
             isAnsweredAfterHangUp(
                 config -> config.withTls(tls).withMaxConnections(places),
                 Arrays.copyOf(hello.array(), hello.position())))
+        .isEqualTo(answered);
+    assertThat(storm.filter(found -> found.why().contains(CLIENTS + " waited for a TLS")).isEmpty())
         .isEqualTo(answered);
   }
 

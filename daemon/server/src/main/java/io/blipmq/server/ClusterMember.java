@@ -136,6 +136,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     pages.nodeLoops(member.ports.heartbeats());
     pages.nodeCertificates(member.ports::certificates);
     pages.nodeReloads(member.ports::reloadProblems);
+    pages.nodeLogins(member.ports.loginStorm());
     pages.cluster(member::view);
     StartReport.writeMember(
         config, cluster, statusPort, (System.nanoTime() - beforeNanos) / NANOS_PER_MILLI);

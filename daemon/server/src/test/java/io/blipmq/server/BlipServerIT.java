@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blipmq.server.config.PasswordHash;
 import io.blipmq.server.config.ServerConfig;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -300,6 +301,23 @@ final class BlipServerIT {
 
       server.close();
       assertThat(client.ended()).isTrue();
+    }
+  }
+
+  @Test
+  void aStormOfLoginsDegradesHealth(@TempDir Path folder) throws Exception {
+    Path users = Files.writeString(folder.resolve("passwd"), PasswordHash.line("u", "p"));
+    try (BlipServer server = start(Map.of("auth.password_file", users.toString()))) {
+      await()
+          .untilAsserted(() -> {
+            for (int i = 0; i < 10; i++) {
+              try (RawClient device = new RawClient(server.port())) {
+                device.write("\20\23\0\4MQTT\4\302\0\0\0\1c\0\1u\0\1x");
+              }
+            }
+            assertThat(get(server, "/healthz").body())
+                .contains("\"degraded\"", "\"logins\":{\"reason\":", "before their turn");
+          });
     }
   }
 

@@ -52,6 +52,7 @@ public final class ClientConnection {
   private volatile @Nullable Incidents incidents;
   private volatile boolean announced;
   private volatile boolean loginEnded;
+  private volatile boolean awaitsTurn;
 
   /** The identity that {@link Presence} knows; null before the login and after the end. */
   private volatile @Nullable Peer present;
@@ -221,6 +222,15 @@ public final class ClientConnection {
   @Nullable ConnectionInfo present() {
     Peer known = present;
     return known == null ? null : info(known);
+  }
+
+  /** Records whether the TLS handshake waits for the broker. */
+  public void awaitsTurn(boolean waits) {
+    awaitsTurn = waits;
+  }
+
+  boolean awaitsTurn() {
+    return awaitsTurn;
   }
 
   /** Sets the source of its subscription count. */

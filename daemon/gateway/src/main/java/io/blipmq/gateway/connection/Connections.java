@@ -81,6 +81,9 @@ public final class Connections {
         .addListener(closed -> {
           remove(channel);
           stats.countEnded();
+          if (connection.awaitsTurn()) {
+            stats.loginStorm().countHandshake();
+          }
         });
     return true;
   }

@@ -23,12 +23,17 @@ public final class GatewayStats {
 
   private final RecentCount wrongKeys = new RecentCount(System::nanoTime);
   private final RecentCount unknownAliases = new RecentCount(System::nanoTime);
+  private final LoginStorm loginStorm = new LoginStorm(System::nanoTime);
   private final ConnectionLog log = new ConnectionLog();
   private final Incidents incidents = new Incidents(System::nanoTime);
 
   /** Returns the sink for disconnects, refusals and drops. */
   public Incidents incidents() {
     return incidents;
+  }
+
+  public LoginStorm loginStorm() {
+    return loginStorm;
   }
 
   ConnectionLog log() {

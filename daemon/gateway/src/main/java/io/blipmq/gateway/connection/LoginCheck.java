@@ -6,7 +6,7 @@ import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.util.function.Consumer;
 
-/** Reports repeated attempts with an invalid API key. */
+/** Reports repeated attempts with an invalid API key, and a {@link LoginStorm}. */
 public record LoginCheck(GatewayStats stats) implements Check {
   /** Fewer attempts may be typing mistakes. */
   static final int MANY = 5;
@@ -18,6 +18,7 @@ public record LoginCheck(GatewayStats stats) implements Check {
 
   @Override
   public void run(Consumer<Finding> found) {
+    stats.loginStorm().finding().ifPresent(found);
     long wrong = stats.wrongKeysLately();
     if (wrong >= MANY) {
       found.accept(

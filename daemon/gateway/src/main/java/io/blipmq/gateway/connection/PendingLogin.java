@@ -61,6 +61,9 @@ final class PendingLogin extends Mailbox.Letter {
   /** Refuses the login, and then closes the connection. */
   void abandon() {
     overdue = true;
+    if (!checked.isDone() && !connection.services().isJwt(login.key())) {
+      connection.services().stats().loginStorm().countPassword();
+    }
     checked.cancel(false);
   }
 

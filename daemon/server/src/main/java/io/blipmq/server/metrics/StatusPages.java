@@ -6,6 +6,7 @@ import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.CertificateExpiry;
 import io.blipmq.gateway.Gateway;
+import io.blipmq.gateway.connection.LoginStorm;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes;
@@ -46,6 +47,7 @@ public final class StatusPages implements AutoCloseable {
   private volatile List<Heartbeat> nodeLoops = List.of();
   private volatile Supplier<List<CertificateExpiry>> nodeCertificates = List::of;
   private volatile Supplier<List<String>> nodeReloads = List::of;
+  private volatile @Nullable LoginStorm nodeLogins;
   private volatile LongSupplier droppedLogLines = () -> 0;
 
   /** Where the console is served. */
@@ -175,6 +177,11 @@ public final class StatusPages implements AutoCloseable {
   /** Reports these reasons why TLS files are not in force, while a cluster node has no broker. */
   public void nodeReloads(Supplier<List<String>> problems) {
     nodeReloads = problems;
+  }
+
+  /** Reports a storm of these logins while a cluster node has no broker. */
+  public void nodeLogins(LoginStorm logins) {
+    nodeLogins = logins;
   }
 
   /** Reports this count of the lines that the daemon's log has dropped. */
@@ -319,6 +326,9 @@ public final class StatusPages implements AutoCloseable {
     Map<String, String> problems = new TreeMap<>(now == null ? Map.of() : now.problems());
     (now == null ? nodeReloads.get() : now.gateway().reloadProblems())
         .forEach(reason -> problems.merge("tls", reason, (a, b) -> a + ". " + b));
+    Optional.ofNullable(now == null ? nodeLogins : now.gateway().stats().loginStorm())
+        .flatMap(LoginStorm::finding)
+        .ifPresent(storm -> problems.put("logins", storm.why()));
     failedThreads.reason().ifPresent(reason -> problems.put("threads", reason));
     userFiles.get().ifPresent(reason -> problems.put("users", reason));
     jwtKeys.get().ifPresent(reason -> problems.put("jwt", reason));
