@@ -86,7 +86,7 @@ public final class Results {
         return MessagePage.Entry.of(
             f.field(integer("partition"), MessagePage.Entry::partition),
             f.field(number("offset"), MessagePage.Entry::offset),
-            message);
+            message.named(f.field(TOPIC.optional(), MessagePage.Entry::name).orElse(null)));
       });
 
   static final Shape<MessagePage> MESSAGE_PAGE =

@@ -2,6 +2,7 @@ package io.blipmq.api;
 
 import io.blipmq.api.internal.Plural;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A page of a topic's messages, as returned by {@link Admin#browse}. Immutable.
@@ -69,6 +70,14 @@ public final class MessagePage {
     /** Creates an instance. Intended for implementations of {@link Admin}. */
     public static Entry of(int partition, long offset, Message message) {
       return new Entry(partition, offset, message);
+    }
+
+    /**
+     * Returns the name to which the message was published, if a pattern topic stores it. Any other
+     * message has the name of the topic that was browsed.
+     */
+    public Optional<String> name() {
+      return Optional.ofNullable(message.nameOrNull());
     }
 
     /** Returns the partition of the message. */

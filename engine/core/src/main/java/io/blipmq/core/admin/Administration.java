@@ -316,7 +316,9 @@ public final class Administration
   public MessagePage browse(String topic, BrowseOptions options) {
     caller.checkSubscribe(topic);
     LogThread.checkMayWait();
-    MessageBrowser browser = new MessageBrowser(registry, topic, options, caller.seesPayloads());
+    var browser =
+        new MessageBrowser(
+            registry, shared.explainer().finder(), topic, options, caller.seesPayloads());
     shared.browsers().acquireUninterruptibly();
     try {
       return browser.page();

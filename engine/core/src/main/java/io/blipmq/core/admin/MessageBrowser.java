@@ -6,14 +6,18 @@ import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
 import io.blipmq.api.MessagePage.Entry;
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Reads one page of a topic's messages, forwards or backwards, merging the partitions by creation
  * time. Consumes nothing. A page ends early if finding its messages would cost too much, and the
  * caller continues from its end. For threads that may wait; use one instance for each page.
+ *
+ * <p>A page of some names in a pattern topic passes over the others. For a single name, an index
+ * finds the offsets.
  */
 final class MessageBrowser {
   /** The most messages, and bytes, that one page examines in all partitions together. */
@@ -36,7 +43,16 @@ final class MessageBrowser {
 
   private static final long LARGEST_STRETCH_BYTES = 8 << 20;
 
+  /** The longest range that is looked up in the index at once. */
+  private static final int LARGEST_INDEXED_STRETCH = 1 << 16;
+
+  /** A byte that only the index has to read counts this many times less. */
+  private static final int INDEXED_DISCOUNT = 16;
+
   private final Registry registry;
+  private final MessageFinder finder;
+  private final String names;
+  private final boolean indexed;
   private final BrokerTopic topic;
   private final BrowseOptions options;
   private final Predicate<Message> wanted;
@@ -57,7 +73,12 @@ final class MessageBrowser {
    */
   private record Hit(int partition, long offset, long createdMillis, @Nullable Message message) {}
 
-  MessageBrowser(Registry registry, String topic, BrowseOptions options, boolean seesPayloads) {
+  MessageBrowser(
+      Registry registry,
+      MessageFinder finder,
+      String topic,
+      BrowseOptions options,
+      boolean seesPayloads) {
     if (options.text().isPresent() && !seesPayloads) {
       throw new BlipException.NotPermitted(
           "this login cannot see payloads (console.payloads), so it cannot search them");
@@ -65,7 +86,10 @@ final class MessageBrowser {
     Predicate<Message> filter = MessageFilter.parse(options.filter());
     this.wanted = options.text().map(TextSearch::new).map(filter::and).orElse(filter);
     this.registry = registry;
-    this.topic = registry.topics().require(topic);
+    this.finder = finder;
+    this.names = topic;
+    this.topic = NamedTopics.require(registry, topic);
+    this.indexed = this.topic.isPattern() && !Patterns.hasWildcard(topic);
     this.options = options;
     this.payloads = seesPayloads || topic.startsWith(TopicRegistry.SYSTEM);
     int partitions = this.topic.partitions().size();
@@ -92,6 +116,7 @@ final class MessageBrowser {
   static Message withoutPayload(Message message, boolean withHeaders) {
     Message.Builder copy =
         Message.builder("").qos(message.qos()).createdMillis(message.createdMillis());
+    copy.name(message.nameOrNull());
     return (withHeaders ? copy.key(message.keyOrNull()).headers(message.headers()) : copy).build();
   }
 
@@ -228,15 +253,14 @@ final class MessageBrowser {
 
   private Walk forwards(Partition partition, long from) {
     Search search = new Search(partition);
-    long end =
-        MessageScan.run(
-            partition,
-            from,
-            Long.MAX_VALUE,
-            (offset, message) -> {
-              search.scan(offset, message);
-              return !search.isOver();
-            });
+    long visible = partition.visible();
+    long end = from;
+    long length = indexed ? FIRST_STRETCH : visible;
+    while (end < visible && !search.isOver()) {
+      end = Math.max(end, partition.resume(end).offset());
+      end = search.read(end, Math.min(visible, end + length), search::isOver);
+      length = indexed ? Math.min(2 * length, LARGEST_INDEXED_STRETCH) : length;
+    }
     return walk(search.found, from, end);
   }
 
@@ -249,22 +273,14 @@ final class MessageBrowser {
     while (from > least && !search.isOver()) {
       long before = Math.max(least, from - length);
       Search stretch = new Search(partition);
-      long end =
-          MessageScan.run(
-              partition,
-              before,
-              from,
-              (offset, message) -> {
-                stretch.scan(offset, message);
-                return stretch.scannedBytes < LARGEST_STRETCH_BYTES;
-              });
+      long end = stretch.read(before, from, () -> stretch.scannedBytes >= LARGEST_STRETCH_BYTES);
       search.addScanned(stretch);
       if (end < from && length > 1) {
         length = Math.max(1, length / FIRST_STRETCH);
         continue;
       }
       from = search.takeBackwards(stretch.found, before);
-      length = Math.min(2 * length, MAX_SEARCHED / parts);
+      length = Math.min(2 * length, indexed ? LARGEST_INDEXED_STRETCH : MAX_SEARCHED / parts);
     }
     return walk(search.found, to, from);
   }
@@ -291,10 +307,28 @@ final class MessageBrowser {
           || scannedBytes >= MAX_SEARCHED_BYTES / parts;
     }
 
-    void scan(long offset, Message message) {
+    /** Reads a range until it should stop; returns the offset at which to continue. */
+    long read(long from, long to, BooleanSupplier stops) {
+      MessageScan.Visitor visitor =
+          (offset, message) -> {
+            scan(offset, message);
+            return !stops.getAsBoolean();
+          };
+      if (!indexed || from >= to) {
+        return MessageScan.run(partition, from, to, visitor);
+      }
+      long end = finder.scanName(partition, names, from, to, visitor);
+      scannedBytes += partition.bytes(from, end) / INDEXED_DISCOUNT;
+      return end;
+    }
+
+    private void scan(long offset, Message message) {
+      scannedBytes += message.memoryBytes();
+      if (!StoredNames.matches(names, message)) {
+        return;
+      }
       searched++;
       scanned++;
-      scannedBytes += message.memoryBytes();
       if (!isExpired(message)
           && wanted.test(message)
           && DeadLetterQueue.isOpen(registry, partition, offset)) {

@@ -93,10 +93,26 @@ final class HashIndex {
       long hash,
       LongFunction<Optional<T>> read,
       Runnable pause) {
+    return search(partition, new Range(from, partition.visible()), kind, hash, read, pause);
+  }
+
+  /** Visible offsets of a partition. The end is exclusive. */
+  record Range(long from, long to) {}
+
+  /** Like the other search, for the offsets of a range. */
+  <T> Optional<T> search(
+      Partition partition,
+      Range range,
+      Kind kind,
+      long hash,
+      LongFunction<Optional<T>> read,
+      Runnable pause) {
     long now = nanos.getAsLong();
-    long end = partition.visible();
-    for (int depth = 0; end > from; depth++) {
+    long from = range.from();
+    long last = partition.visible() - 1;
+    for (long end = range.to(); end > from; ) {
       long base = (end - 1) & -HashBlock.MAX_OFFSETS;
+      int depth = (int) ((last - base) / HashBlock.MAX_OFFSETS);
       long lowest = Math.max(from, base);
       Entry entry =
           use(new Key(partition.topic().id(), partition.index(), base, kind), end, depth, now);

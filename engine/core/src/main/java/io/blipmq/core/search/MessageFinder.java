@@ -7,13 +7,16 @@ import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.LogReads;
+import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
@@ -26,6 +29,8 @@ public final class MessageFinder {
     JOB_ALIAS,
     RESULT,
     KEY,
+    /** The name in a pattern topic. */
+    NAME,
     DEAD_LETTER,
     /** The job id in the dead letter of a delayed or resent job. */
     DEAD_JOB;
@@ -41,6 +46,7 @@ public final class MessageFinder {
         case JOB_ALIAS -> JobId::alias;
         case RESULT -> KeptResults::fingerprint;
         case KEY -> message -> Objects.hashCode(message.keyOrNull());
+        case NAME -> message -> Objects.hashCode(message.nameOrNull());
         case DEAD_LETTER ->
             letter -> letter.headers().get(DeadLetters.OFFSET).orElse("").hashCode();
         case DEAD_JOB -> letter -> Objects.hashCode(letter.headers().getOrNull(JobId.HEADER));
@@ -50,6 +56,9 @@ public final class MessageFinder {
 
   /** A message and its position. */
   public record Found(Partition partition, long offset, Message message) {}
+
+  /** Messages that are at most this many offsets apart are read together. */
+  private static final int NEAR_OFFSETS = 64;
 
   private final HashIndex index;
   private final Runnable pause;
@@ -161,6 +170,38 @@ public final class MessageFinder {
             },
             pause);
     return offsets;
+  }
+
+  /**
+   * Like {@link MessageScan#run}, but skips most messages of a pattern topic that have another
+   * name. The range must be visible, and short enough for its offsets to fit in memory.
+   */
+  public long scanName(
+      Partition partition, String name, long from, long to, MessageScan.Visitor visitor) {
+    var offsets = new ArrayDeque<Long>();
+    LongFunction<Optional<Found>> note =
+        offset -> {
+          offsets.addFirst(offset);
+          return Optional.empty();
+        };
+    var range = new HashIndex.Range(from, to);
+    var _ = index.search(partition, range, Kind.NAME, name.hashCode(), note, pause);
+    boolean[] wanted = {true};
+    MessageScan.Visitor untilStopped =
+        (offset, message) -> {
+          wanted[0] = visitor.see(offset, message);
+          return wanted[0];
+        };
+    long reached = from;
+    while (wanted[0] && !offsets.isEmpty()) {
+      long first = offsets.removeFirst();
+      long last = first;
+      while (!offsets.isEmpty() && offsets.getFirst() - last <= NEAR_OFFSETS) {
+        last = offsets.removeFirst();
+      }
+      reached = MessageScan.run(partition, first, last + 1, untilStopped);
+    }
+    return wanted[0] ? to : reached;
   }
 
   /** Returns a group's newest dead letter of the message at a position. */

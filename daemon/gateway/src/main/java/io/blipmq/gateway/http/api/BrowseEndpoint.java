@@ -75,7 +75,8 @@ final class BrowseEndpoint {
     json.beginObject().name("messages").beginArray();
     for (MessagePage.Entry found : page.messages()) {
       Message message = found.message();
-      var place = new MessageJson.Place(topic, found.partition(), found.offset(), 1, message.qos());
+      String name = found.name().orElse(topic);
+      var place = new MessageJson.Place(name, found.partition(), found.offset(), 1, message.qos());
       MessageJson.write(json, place, null, message, payloads);
     }
     json.endArray().name("before").value(text(page.before()));
