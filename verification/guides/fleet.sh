@@ -19,7 +19,7 @@ expect "the answer to a device's reading" "" "$(on n1 mosquitto_pub -h mq.exampl
 eval "$(head -n 1 commands.sh)"
 expect "the reading" 21 "$(blipmq sub fleet/d7/temperature --from earliest --count 1)"
 
-spawn device on n1 mosquitto_sub -h mq.example.com -p 7878 -V 5 -q 1 --cafile root.pem \
+spawn device mosquitto_sub -h mq.example.com -p 7878 -V 5 -q 1 --cafile root.pem \
   -u d7 -P "$device_key" -i d7 -c -t commands/d7
 eventually prints d7 blipmq sessions
 spawn presence sh -c "exec $(snippet $page "sub '\$SYS/presence'")"

@@ -218,10 +218,9 @@ public final class ClientConnection {
     }
   }
 
-  /** Returns the connection as {@link Presence} knows it; null if it does not. */
-  @Nullable ConnectionInfo present() {
-    Peer known = present;
-    return known == null ? null : info(known);
+  /** Returns the connection as {@link Presence} knows it; empty if it does not. */
+  Optional<ConnectionInfo> present() {
+    return Optional.ofNullable(present).map(this::info);
   }
 
   /** Records whether the TLS handshake waits for the broker. */

@@ -10,7 +10,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +50,7 @@ public final class Presence {
   private Stream<Message> snapshot(String reason) {
     Instant at = Instant.now();
     List<ConnectionInfo> present =
-        connections.get().stream().map(ClientConnection::present).filter(Objects::nonNull).toList();
+        connections.get().stream().flatMap(one -> one.present().stream()).toList();
     return Stream.concat(
         Stream.concat(
             Stream.of(message("reset", at, null, reason)),
