@@ -179,7 +179,8 @@ public final class Gateway implements AutoCloseable {
   /** Shows the clients to the broker's presence topic, administration and explainer. */
   private Gateway serving(Broker broker) {
     connections.presence().open(broker.protocolState().presence());
-    broker.admin().findClientsIn(new GatewayClients(broker, connections, protocols.sessions()));
+    var clients = new GatewayClients(broker, connections, protocols.sessions());
+    broker.protocolState().findClientsIn(clients);
     Explainer explainer = broker.explainer();
     List<Check> checks =
         new ArrayList<>(

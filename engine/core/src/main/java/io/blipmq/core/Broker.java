@@ -290,7 +290,7 @@ public final class Broker implements AutoCloseable {
 
   /** Returns the protocols' own tables, sessions and system topics. */
   public ProtocolState protocolState() {
-    return new ProtocolState(registry, admin().mirrored());
+    return new ProtocolState(registry, admin());
   }
 
   // ---- topics

@@ -6,6 +6,8 @@ import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.ClientDirectory;
 import io.blipmq.core.admin.MirroredTopics;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.port.LogRecord;
@@ -44,11 +46,13 @@ public final class ProtocolState {
   private static final String SECRET_ROW = "key";
 
   private final Registry registry;
+  private final Administration admin;
   private final MirroredTopics mirrored;
 
-  public ProtocolState(Registry registry, MirroredTopics mirrored) {
+  public ProtocolState(Registry registry, Administration admin) {
     this.registry = registry;
-    this.mirrored = mirrored;
+    this.admin = admin;
+    this.mirrored = admin.mirrored();
   }
 
   /** Returns whether a pattern can match a topic that this broker copies from another. */
@@ -93,6 +97,11 @@ public final class ProtocolState {
   public BrokerTopic systemTopic(String name) {
     requireOwn(name.startsWith("$SYS/"), "topic " + name);
     return registry.ownTopic(name);
+  }
+
+  /** Sets where administrators find the connections and sessions. */
+  public void findClientsIn(ClientDirectory directory) {
+    admin.findClientsIn(directory);
   }
 
   /** Returns the feed to which connections report. */
