@@ -3,11 +3,11 @@
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from '../../../clients/node/dist/index.js';
 
 const Redis = createRequire(new URL('../../third-party-clients/', import.meta.url))('ioredis');
+const { connect } = await import(process.env.BENCH_PACKAGE);
 const [topic, role, server, address, qos] = process.argv.slice(2);
-const client = server === 'blipmq' ? connect(address) : new Redis(`redis://${address}`);
+const client = server === 'blipmq' ? connect(address) : new Redis(address);
 const options = server === 'blipmq' ? [{ qos: Number(qos) }] : [];
 const now = () => Number(process.hrtime.bigint() / 1000n);
 const delays = [];
@@ -19,6 +19,7 @@ function handle(text) {
 
 function send(texts) {
   if (server === 'redis' && texts.length > 1) return client.pipeline(texts.map((text) => ['publish', topic, text])).exec();
+  if (texts.length === 1) return client.publish(topic, texts[0], ...options);
   return Promise.all(texts.map((text) => client.publish(topic, text, ...options)));
 }
 
@@ -28,13 +29,13 @@ if (role === 'subscriber') {
 }
 console.log('ready');
 for await (const line of createInterface({ input: process.stdin })) {
-  const [count, pause, seconds] = JSON.parse(line);
+  const [count, pause, seconds, size] = JSON.parse(line);
   const began = now();
   let sent = 0;
   for (; now() < began + seconds * 1e6; sent += count) {
-    await send(Array.from({ length: count }, () => String(now()).padStart(100)));
+    await send(Array.from({ length: count }, () => String(now()).padStart(size)));
     if (pause) await sleep(pause * 1000);
   }
   await send(['end']);
-  console.log(JSON.stringify([sent, began]));
+  console.log(JSON.stringify([sent, began, now()]));
 }

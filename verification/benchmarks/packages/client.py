@@ -13,7 +13,7 @@ import redis
 import redis.asyncio
 
 TOPIC, ROLE, SERVER, ADDRESS, QOS = sys.argv[1:]
-IS_ASYNC = TOPIC == "asyncio"
+IS_ASYNC = TOPIC.startswith("asyncio")
 delays: list[int] = []
 
 
@@ -33,7 +33,7 @@ if SERVER == "blipmq":
     client = (blipmq.aconnect if IS_ASYNC else blipmq.connect)(ADDRESS)
     publish = functools.partial(client.publish, TOPIC, qos=int(QOS))
 else:
-    client = (redis.asyncio if IS_ASYNC else redis).from_url(f"redis://{ADDRESS}", decode_responses=True)
+    client = (redis.asyncio if IS_ASYNC else redis).from_url(ADDRESS, decode_responses=True)
     publish = functools.partial(client.publish, TOPIC)
 
 
@@ -53,15 +53,15 @@ async def send(texts: list[str]) -> None:
 
 async def publish_turns() -> None:
     print("ready")
-    for count, pause, seconds in map(json.loads, sys.stdin):
+    for count, pause, seconds, size in map(json.loads, sys.stdin):
         sent, began = 0, now()
         while now() < began + seconds * 1e6:
-            await send([f"{now():100}" for _ in range(count)])
+            await send([str(now()).rjust(size) for _ in range(count)])
             sent += count
             if pause:
                 await asyncio.sleep(pause)
         await send(["end"])
-        print(json.dumps([sent, began]))
+        print(json.dumps([sent, began, now()]))
 
 
 def handle_redis(event: dict[str, str]) -> None:
