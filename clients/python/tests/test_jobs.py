@@ -357,9 +357,9 @@ class JobsTest(BrokerTest):
             self.assertEqual(Queue(self.name, client).enqueue(1).status(), "waiting")
             # No load balancer closes this connection if the leader's machine vanishes.
             sent = client._transport.send("GET", "/stats")
-            self.addCleanup(sent.connection.close)
-            self.assertTrue(sent.connection.sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE))
-            self.assertEqual(sent.connection.sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL), 1)
+            self.addCleanup(sent.sock.close)
+            self.assertTrue(sent.sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE))
+            self.assertEqual(sent.sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL), 1)
 
     def test_a_node_that_is_down_is_skipped_and_errors_say_what_to_do(self):
         with socket.socket() as unused:

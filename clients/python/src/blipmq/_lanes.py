@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import Counter, deque
-from collections.abc import Iterator
+from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -271,7 +271,9 @@ class AsyncPublisher:
         self._tickets += 1
         return self._tickets - 1
 
-    async def publish(self, topic: str, line: Json, limit: float | None = None, *, may_overtake: bool = False) -> None:
+    def publish(
+        self, topic: str, line: Json, limit: float | None = None, *, may_overtake: bool = False
+    ) -> Awaitable[None]:
         check_topic(topic)
         loop, patience = asyncio.get_running_loop(), limit or self._publisher.client.timeout
         text, at_most_once = line_text(line), line.get("qos") == 0
@@ -280,7 +282,7 @@ class AsyncPublisher:
             late = Unavailable(f"the broker has not confirmed a message to {topic} within {limit} s")
             timer = loop.call_later(limit, entry.finish, late)
             entry.confirmed.add_done_callback(lambda _: timer.cancel())
-        await self._lanes_of(loop).publish(entry, may_overtake=may_overtake)
+        return self._lanes_of(loop).publish(entry, may_overtake=may_overtake)
 
     @contextmanager
     def holding(self, ticket: int, pattern: str) -> Iterator[None]:

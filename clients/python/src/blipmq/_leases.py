@@ -114,7 +114,7 @@ class Leases:
                     link.direct_fetches.release()
             else:
                 read = functools.partial(finish, count, began, sent)
-                reactor.get().when_readable(sent.connection.sock, ANSWER_SECONDS, lambda: link.fetching.submit(read))
+                reactor.get().when_readable(sent.sock, ANSWER_SECONDS, lambda: link.fetching.submit(read))
 
         def finish(count: int, began: float, sent: Sent | None) -> None:
             try:

@@ -49,11 +49,12 @@ def now_text() -> str:
     return datetime.now(timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def encode(data: object, headers: Mapping[str, str] | None = None, key: str | None = None) -> Json:
-    """Returns a batch line with bytes as they are, and any other value as JSON."""
+def encode(data: object, headers: Mapping[str, str] | None = None, key: str | None = None, text: str = "") -> Json:
+    """Returns a batch line with bytes as they are, and any other value as JSON. `text` is the bytes as a string."""
     line: Json
     if isinstance(data, (bytes, bytearray, memoryview)):
-        line = {"payload": base64.b64encode(data).decode(), "encoding": "base64"}
+        is_ascii = text and text.isascii()
+        line = {"payload": text} if is_ascii else {"payload": base64.b64encode(data).decode(), "encoding": "base64"}
         content_type = BYTES_TYPE
     else:
         try:

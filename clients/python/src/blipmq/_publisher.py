@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import functools
 import json
 import math
 import time
@@ -25,12 +26,12 @@ LIMITS = "the broker's max_message_size_bytes limits a payload, and http.max_bod
 
 def encode_plain(data: object, headers: Mapping[str, str] | None, key: str | None) -> Json:
     """Returns a batch line with a string as text, bytes as they are, and any other value as JSON."""
-    is_text = isinstance(data, str)
-    line = encode(data.encode() if isinstance(data, str) else data, headers, key)
+    text = data if isinstance(data, str) else None
+    line = encode(data, headers, key) if text is None else encode(text.encode(), headers, key, text)
     # The headers may be those of a received message with another kind of payload.
     kind = line["headers"]["content-type"]
-    if is_text and kind == BYTES_TYPE:
-        line["headers"]["content-type"] = TEXT_TYPE
+    if text is not None:
+        line["headers"]["content-type"] = TEXT_TYPE if kind == BYTES_TYPE else kind
     elif "encoding" not in line and kind == TEXT_TYPE:
         line["headers"]["content-type"] = JSON_TYPE
     elif kind == TEXT_TYPE and "content-encoding" not in line["headers"]:
@@ -49,6 +50,11 @@ def encode_plain(data: object, headers: Mapping[str, str] | None, key: str | Non
 def check_topic(topic: object) -> None:
     if not isinstance(topic, str):
         raise TypeError(f"the topic is {topic!r}; pass a name")
+
+
+@functools.lru_cache(maxsize=256)
+def _route(topic: str | None) -> str:
+    return "/messages" if topic is None else path("topics", topic, "messages")
 
 
 def for_many(topic: str, text: bytes) -> bytes:
@@ -106,8 +112,8 @@ class Publisher:
         """Sends lines once, and returns each one's error. Without a topic, it uses the route for many topics."""
         transport = transport_of(self.client)
         seconds = min(seconds, transport.answer_seconds)
-        target = "/messages" if topic is None else path("topics", topic, "messages", ids="true")
-        request = Request("POST", target, b"\n".join(texts), batch_headers(None if topic is None else seconds / 2))
+        headers = batch_headers(None if topic is None else seconds / 2)
+        request = Request("POST", _route(topic), b"\n".join(texts), headers)
         sent = transport.send_request(request, seconds, at_most_once=at_most_once)
         try:
             answer = transport.read(sent)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import http.client
 import json
 import os
 import re
@@ -11,14 +10,14 @@ import socket
 import ssl
 import time
 import weakref
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple, TypeVar
 from urllib.parse import urlsplit
 
 from ._background import PerProcess, Pool
 from ._errors import BlipError, Refused, Unavailable, Unconfirmed, WrongAnswer
-from ._http import Connection, TlsConnection
+from ._http import READ_BYTES, Response, encode_request, write
 from ._link import Link, link_for
 from ._payload import Json
 from ._tokens import TokenSource
@@ -38,8 +37,6 @@ PROBES = {"TCP_KEEPIDLE": 5, "TCP_KEEPALIVE": 5, "TCP_KEEPINTVL": 1, "TCP_KEEPCN
 
 # The broker's codes for a timeout, a full queue and a shutdown, and a proxy's for a missing broker.
 TEMPORARY_CODES = frozenset({408, 429, 502, 503, 504})
-
-NETWORK_ERRORS = (OSError, http.client.HTTPException)
 
 
 class Node(NamedTuple):
@@ -69,6 +66,11 @@ class Node(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.host}:{self.port}"
+
+
+@functools.lru_cache(maxsize=32)
+def _host_header(node: Node) -> str:
+    return node._replace(host=node.host.encode("idna").decode()).authority.removesuffix(":443" if node.tls else ":80")
 
 
 def worker_name() -> str:
@@ -112,22 +114,23 @@ def batch_headers(wait_seconds: float | None) -> dict[str, str]:
     return headers
 
 
-def authorization(key: str) -> dict[str, bytes]:
-    return {"Authorization": f"Bearer {key}".encode()} if key else {}
-
-
 class Request(NamedTuple):
     method: str
     target: str
     data: bytes | None
     headers: dict[str, str]
 
+    def encode(self, node: Node, key: str) -> bytes:
+        method, target, data, headers = self
+        headers = {"Authorization": f"Bearer {key}", **headers} if key else headers
+        return encode_request(method, f"{node.prefix}/api/v1{target}", _host_header(node), headers, data)
+
 
 class Sent(NamedTuple):
     """A request whose response has not been read."""
 
     node: Node
-    connection: http.client.HTTPConnection
+    sock: socket.socket
     key: str
 
 
@@ -238,60 +241,55 @@ class Transport:
 
     def send_request(self, request: Request, seconds: float, *, at_most_once: bool = False) -> Sent:
         """With `at_most_once`, the caller cannot repeat the request, so a stale connection must not get it."""
-        method, target, data, headers = request
-        key = self.key(seconds)
-        node, link = self.current, self.link
-        idle = link.take_open(node) if at_most_once else link.take(node)
-        connection = idle or self.connect(node, seconds)
+        key, node = self.key(seconds), self.current
+        data, sock = request.encode(node, key), self.link.take(node, only_open=at_most_once)
         try:
-            if idle is None:
-                self.open(node, connection, seconds)
-                if isinstance(connection.sock, ssl.SSLSocket) and (certificate := connection.sock.getpeercert(True)):
-                    link.certificates |= {certificate}
-            elif connection.sock.gettimeout() != seconds:
-                connection.sock.settimeout(seconds)
-            connection.request(method, node.prefix + "/api/v1" + target, data, {**authorization(key), **headers})
+            sock = sock or self.connect(node, seconds)
+            if sock.gettimeout() != seconds:
+                sock.settimeout(seconds)
+            write(sock, data)
         except BaseException as error:
-            connection.close()
-            if isinstance(error, NETWORK_ERRORS):
+            if sock:
+                sock.close()
+            if isinstance(error, OSError):
                 raise self.unavailable(node, error) from None
             raise
-        return Sent(node, connection, key)
+        return Sent(node, sock, key)
 
     def read(self, sent: Sent) -> Json:
         """Reads a response. Raises Unavailable after moving on to the next node."""
-        node, connection, key = sent
+        (node, sock, key), response = sent, Response()
         try:
-            response = connection.getresponse()
-            text = response.read()
+            while not response.is_complete:
+                response.feed(sock.recv(READ_BYTES))
         except BaseException as error:
-            connection.close()
-            if isinstance(error, NETWORK_ERRORS):
+            sock.close()
+            if isinstance(error, OSError):
                 silence, earlier = self.unavailable(node, error), self.link.turned_away
                 # The node has taken the request, so it runs, and its last answer says more than its silence.
                 if earlier and earlier[0] == node:
                     silence = Unavailable(f"{node}: {earlier[1]} (then no answer: {error})")
                 raise silence from None
             raise
-        link = self.link
         if response.will_close:
-            connection.close()
+            sock.close()
         else:
-            link.put_back(node, connection)
+            self.link.put_back(node, sock)
+        text = response.take()
         if response.status >= 300:
             raise self.failure(node, response.status, response.headers, text, key)
         self.accepted(key)
         try:
-            answer: Json = json.loads(text) if text else {}
+            answer: Json = json.loads(text.decode()) if text else {}
         except ValueError:
             raise WrongAnswer(f"{node} does not answer like a BlipMQ broker; check the address") from None
         return answer
 
-    def failure(self, node: Node, status: int, headers: http.client.HTTPMessage, text: bytes, key: str) -> BlipError:
+    def failure(self, node: Node, status: int, headers: Mapping[str, str], text: bytes, key: str) -> BlipError:
         """Returns the error for the response to a request with that key, and moves on if another node may do better."""
         if status == 307:
             try:
-                self.link.current = Node.parse(headers.get("Location", "").partition("/api/v1")[0], node.tls)
+                self.link.current = Node.parse(headers.get("location", "").partition("/api/v1")[0], node.tls)
             except ValueError:
                 return WrongAnswer(f"{node} redirects to something other than a broker; check the address")
             return _turned_away(status, f"{node}: the leader is {self.current}")
@@ -300,7 +298,7 @@ class Transport:
             detail, subcode = str(problem["detail"]), problem.get("subcode")
         except (ValueError, KeyError, TypeError):
             detail, subcode = f"HTTP status {status} from {node}", None
-        from_proxy = "problem+json" not in headers.get("Content-Type", "")
+        from_proxy = "problem+json" not in headers.get("content-type", "")
         self.link.turned_away = (node, detail) if status == 503 and not from_proxy else None
         if status in TEMPORARY_CODES and status != 429:
             self._fail_over(node)
@@ -331,16 +329,20 @@ class Transport:
             place = self.nodes.index(node) if node in self.nodes else -1
             self.link.current = self.nodes[(place + 1) % len(self.nodes)]
 
-    def connect(self, node: Node, timeout: float) -> http.client.HTTPConnection:
-        if not node.tls:
-            return Connection(node.host, node.port, timeout=timeout)
-        return TlsConnection(node.host, node.port, timeout=timeout, context=self.tls_context())
-
-    def open(self, node: Node, connection: http.client.HTTPConnection, timeout: float) -> None:
-        connection.timeout = self.connect_seconds(node, timeout)
-        connection.connect()
-        connection.sock.settimeout(timeout)
-        self.probe_if_redirected(node, connection.sock)
+    def connect(self, node: Node, timeout: float) -> socket.socket:
+        sock = socket.create_connection((node.host, node.port), self.connect_seconds(node, timeout))
+        try:
+            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.probe_if_redirected(node, sock)
+            if node.tls:
+                sock = self.tls_context().wrap_socket(sock, server_hostname=node.host)
+                if certificate := sock.getpeercert(True):
+                    self.link.certificates |= {certificate}
+            sock.settimeout(timeout)
+        except BaseException:
+            sock.close()
+            raise
+        return sock
 
     def connect_seconds(self, node: Node, timeout: float) -> float:
         """A node that only a redirect has named soon gives way to the given addresses."""
