@@ -82,7 +82,7 @@ export class Broker {
   /** @internal */
   constructor(client: Client, inbox = 'replies') {
     this.#client = client;
-    this.#publisher = Publisher.of(client);
+    this.#publisher = Publisher.of(client, 'messages');
     this.#requester = new Requester(client, inbox);
   }
 

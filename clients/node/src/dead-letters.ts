@@ -4,6 +4,7 @@ import { type Client, isMissing, member, path } from './client.js';
 import { Refused } from './errors.js';
 import { checkGroup, isPattern, withPriorities } from './groups.js';
 import type { Source } from './leases.js';
+import { matches as matchesLevels } from './patterns.js';
 import { type Fields, Message } from './payload.js';
 
 const MAX_LISTED = 200;
@@ -100,13 +101,7 @@ function compare({ priority }: Source, one: string, other: string): number {
 }
 
 function matches(pattern: string, topic: string): boolean {
-  const [wanted, levels] = [pattern.split('/'), topic.split('/')];
-  if (wanted.at(-1) === '#') {
-    wanted.pop();
-    levels.splice(wanted.length);
-  }
-  if (pattern.startsWith('$') !== topic.startsWith('$') || wanted.length !== levels.length) return false;
-  return wanted.every((each, index) => each === '+' || each === levels[index]);
+  return pattern.startsWith('$') === topic.startsWith('$') && matchesLevels(pattern, topic);
 }
 
 /**

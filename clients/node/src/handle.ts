@@ -1,7 +1,8 @@
 // The producer's view of a job.
 
-import { ANSWER_MILLIS, NO_GROUP, path } from './client.js';
+import { NO_GROUP, path } from './client.js';
 import { JobFailed, Refused, Timeout, Unavailable } from './errors.js';
+import { ANSWER_MILLIS } from './http.js';
 import type { Source } from './leases.js';
 import { refuseUnknown } from './options.js';
 import { type Fields, Message } from './payload.js';

@@ -100,11 +100,11 @@ function lossOf(original: unknown, converted: unknown): string | undefined {
 }
 
 /** Removes a received message's generated id, and the description of its payload if that does not fit. */
-function withoutGenerated(headers: PublishOptions['headers'], bytes: Buffer | undefined): Record<string, string> {
+function withoutGenerated(headers: PublishOptions['headers'], bytes: Buffer | string | undefined): Record<string, string> {
   const kept = { ...headers };
   if (!String(kept['blip-dedup-id']).startsWith(GENERATED_ID_PREFIX)) return kept;
   delete kept['blip-dedup-id'];
-  if (!bytes) {
+  if (bytes === undefined) {
     delete kept['content-encoding'];
     if (kept['content-type'] === BYTES_TYPE) delete kept['content-type'];
   } else if (kept['content-type'] === JSON_TYPE && !('content-encoding' in kept)) {
@@ -117,13 +117,13 @@ function withoutGenerated(headers: PublishOptions['headers'], bytes: Buffer | un
   return kept;
 }
 
-/** Returns a batch line with bytes as they are, and any other value as JSON. */
-export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: PublishOptions = {}): Line {
+/** Returns a batch line with bytes as they are, and any other value as JSON. A `text` stands for its bytes. */
+export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: PublishOptions = {}, text?: string): Line {
   const bytes = asBytes(data);
   const line: Line = {
-    payload: bytes ? bytes.toString('base64') : toJson(data),
+    payload: text ?? bytes?.toString('base64') ?? toJson(data),
     key,
-    headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...(headers && withoutGenerated(checked(headers), bytes)) },
+    headers: { 'content-type': bytes || text !== undefined ? BYTES_TYPE : JSON_TYPE, ...(headers && withoutGenerated(checked(headers), text ?? bytes)) },
   };
   if (bytes) line.encoding = 'base64';
   if (delay instanceof Date) line.headers['blip-deliver-at'] = delay.toISOString();
@@ -141,10 +141,10 @@ export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: Pub
 export function encodePlain(data: unknown, options: PublishOptions): Line {
   if (data === undefined || typeof data === 'function') throw new TypeError('the payload is missing; pass a string, bytes or a JSON value');
   const isText = typeof data === 'string';
-  const line = encode(isText ? Buffer.from(data) : data, options);
+  const line = encode(data, options, isText ? data.toWellFormed() : undefined);
   // The headers may be those of a received message with another kind of payload.
   const type = line.headers['content-type'];
-  if (isText && type === BYTES_TYPE) line.headers['content-type'] = TEXT_TYPE;
+  if (isText) line.headers['content-type'] = type === BYTES_TYPE ? TEXT_TYPE : type!;
   else if (!line.encoding && type === TEXT_TYPE) line.headers['content-type'] = JSON_TYPE;
   else if (type === TEXT_TYPE && !line.headers['content-encoding'] && !isUtf8(Buffer.from(line.payload, 'base64'))) {
     line.headers['content-type'] = BYTES_TYPE;

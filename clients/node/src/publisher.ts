@@ -4,13 +4,17 @@
 // waits for room. A full topic moves to a lane of its own, and returns once that lane is empty.
 // All of a topic's waiting messages are in one lane, which keeps their order.
 // Requests and replies also start a lane of their own, so that they do not time out behind other topics.
+// Jobs and their results have a publisher of their own, which gives every topic a lane, on the topic's route.
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, isTemporary, MAX_BATCH_CHARACTERS, MAX_BATCH_LINES, member, path, pauseMillis, wasTurnedAway } from './client.js';
+import { type Client, isTemporary, member, path, pauseMillis, wasTurnedAway } from './client.js';
 import { Refused, Unavailable, WrongAnswer } from './errors.js';
 import { matches } from './patterns.js';
 import { GENERATED_ID_PREFIX, type Line } from './payload.js';
+
+const MAX_BATCH_LINES = 1_000;
+const MAX_BATCH_CHARACTERS = 1 << 20;
 
 export interface Timing {
   /** For how many milliseconds the message is repeated, from its first attempt on. */
@@ -33,11 +37,20 @@ interface Entry {
   /** The first attempts of the subscriptions that it must not overtake. */
   after: Promise<unknown> | undefined;
   isDone: boolean;
-  finish: (error?: Error) => void;
+  finish: (outcome: Confirmed | Error) => void;
+}
+
+interface Confirmed {
+  /** Only a job has one. */
+  id: string;
+  /** Whether the broker knew the deduplication id. */
+  duplicate: boolean;
 }
 
 interface Run {
   count: number;
+  ids?: string[];
+  duplicate?: boolean;
   problem?: { status: number; detail: string };
 }
 
@@ -100,26 +113,28 @@ function mayBeStored(error: Error): boolean {
   return error instanceof Refused && error.code >= 500 && error.code !== 501;
 }
 
-const publishers = new WeakMap<Client, Publisher>();
+const publishers = { messages: new WeakMap<Client, Publisher>(), jobs: new WeakMap<Client, Publisher>() };
 
 export class Publisher {
   /** How many messages it has been given. */
   published = 0;
   readonly #client: Client;
+  readonly #isForJobs: boolean;
   /** The lanes that have messages, by their topic. */
   readonly #lanes = new Map<string | undefined, Lane>();
   readonly #subscribing = new Set<{ pattern: string; tried: Promise<unknown> }>();
-  readonly #unfinished = new Set<Promise<void>>();
+  readonly #unfinished = new Set<Promise<Confirmed>>();
   /** The number of unfinished messages of each topic that has any. */
   readonly #counts = new Map<string, number>();
 
-  private constructor(client: Client) {
+  private constructor(client: Client, isForJobs: boolean) {
     this.#client = client;
+    this.#isForJobs = isForJobs;
   }
 
-  static of(client: Client): Publisher {
-    const publisher = publishers.get(client) ?? new Publisher(client);
-    publishers.set(client, publisher);
+  static of(client: Client, kind: keyof typeof publishers): Publisher {
+    const publisher = publishers[kind].get(client) ?? new Publisher(client, kind === 'jobs');
+    publishers[kind].set(client, publisher);
     return publisher;
   }
 
@@ -129,25 +144,25 @@ export class Publisher {
     this.#subscribing.add(hold);
   }
 
-  publish(topic: string, line: Line, { patience = this.#client.timeout, limit, mayOvertake }: Timing): Promise<void> {
+  publish(topic: string, line: Line, { patience = this.#client.timeout, limit, mayOvertake }: Timing = {}): Promise<Confirmed> {
     line.headers['blip-dedup-id'] ??= GENERATED_ID_PREFIX + randomUUID();
     this.published++;
     const text = JSON.stringify(line);
-    const confirmed: Promise<void> = new Promise((resolve, reject) => {
+    const confirmed: Promise<Confirmed> = new Promise((resolve, reject) => {
       const giveUp = () => finish(new Unavailable(`the broker has not confirmed a message to ${topic} within ${limit} ms`));
       const timer = limit === undefined ? undefined : setTimeout(giveUp, limit);
-      const finish = (error?: Error) => {
+      const finish = (outcome: Confirmed | Error) => {
         clearTimeout(timer);
         entry.isDone = true;
         if (this.#unfinished.delete(confirmed)) this.#count(topic, -1);
-        if (error) reject(error);
-        else resolve();
+        if (outcome instanceof Error) reject(outcome);
+        else resolve(outcome);
       };
       const [began, atMostOnce] = [performance.now(), line.qos === 0];
       const entry: Entry = { topic, text, atMostOnce, patience, began, failures: 0, wasSent: false, after: undefined, isDone: false, finish };
       entry.after = this.#holdOf(topic)?.then(() => (entry.after = undefined));
       const isFirst = this.#count(topic, 1) === 1;
-      (this.#lanes.get(topic) ?? this.#lane(mayOvertake && isFirst ? topic : undefined)).queue.push(entry);
+      (this.#lanes.get(topic) ?? this.#lane(this.#isForJobs || (mayOvertake && isFirst) ? topic : undefined)).queue.push(entry);
     });
     this.#unfinished.add(confirmed);
     return confirmed;
@@ -201,22 +216,22 @@ export class Publisher {
   /** Sends a batch once, and puts back what must be sent again. Returns a failure that calls for a pause. */
   async #send(lane: Lane, batch: Entry[]): Promise<Error | undefined> {
     // A full topic's first message waits in the broker. It goes alone, so that no other can pass it there.
-    const own = batch.length === 1 ? lane.topic : undefined;
-    let errors: (Error | undefined)[];
+    const own = batch.length === 1 || this.#isForJobs ? lane.topic : undefined;
+    let outcomes: (Confirmed | Error)[];
     try {
-      errors = await this.#request(own, batch);
+      outcomes = await this.#request(own, batch);
     } catch (error) {
       lane.queue.unshift(...batch);
       return this.#failed(lane, batch, error as Error);
     }
-    if (errors.includes(undefined)) lane.movedAt = performance.now();
+    if (outcomes.some((outcome) => !(outcome instanceof Error))) lane.movedAt = performance.now();
     const full = new Set<string>();
     let failure: Error | undefined;
     for (const [index, entry] of batch.entries()) {
-      const error = errors[index];
-      if (!isTemporary(error)) entry.finish(error);
-      else if (own === undefined && error instanceof Refused) full.add(entry.topic);
-      else failure = error;
+      const outcome = outcomes[index]!;
+      if (!isTemporary(outcome)) entry.finish(outcome);
+      else if (own === undefined && outcome instanceof Refused) full.add(entry.topic);
+      else failure = outcome as Error;
     }
     lane.queue.unshift(...batch.filter(({ isDone }) => !isDone));
     lane.window = Math.min(MAX_BATCH_LINES, 4 * lane.window);
@@ -225,20 +240,20 @@ export class Publisher {
     return failure;
   }
 
-  /** Returns each line's error. Without a topic, it uses the route for many topics. */
-  async #request(own: string | undefined, batch: Entry[]): Promise<(Error | undefined)[]> {
+  /** Returns each line's outcome. Without a topic, it uses the route for many topics. */
+  async #request(own: string | undefined, batch: Entry[]): Promise<(Confirmed | Error)[]> {
     const lines = batch.map(({ topic, text }) => (own === undefined ? `{"topic":${JSON.stringify(topic)},${text.slice(1)}` : text));
-    const target = own === undefined ? '/messages' : path(['topics', own, 'messages'], { ids: 'true' });
+    const target = own === undefined ? '/messages' : path(['topics', own, 'messages'], { ids: this.#isForJobs ? 'true' : undefined });
     const sending = own === undefined ? { direct: true, headers: { 'content-type': 'application/x-ndjson' } } : {};
     const answer = await this.#client.attempt<{ results: Run[] }>('POST', target, lines.join('\n'), sending);
-    const errors: (Error | undefined)[] = [];
-    for (const { count, problem } of member(answer, 'results')) {
+    const outcomes: (Confirmed | Error)[] = [];
+    for (const { count, ids, duplicate = false, problem } of member(answer, 'results')) {
       const refusal = problem && new Refused(problem.status, problem.detail);
       const error = refusal && refusal.code !== 429 && isTemporary(refusal) ? new Unavailable(refusal.message) : refusal;
-      for (let line = 0; line < count; line++) errors.push(error);
+      for (let line = 0; line < count; line++) outcomes.push(error ?? { id: ids?.[line] ?? '', duplicate });
     }
-    if (errors.length !== batch.length) throw new WrongAnswer('the server has not answered for each message; check the address');
-    return errors;
+    if (outcomes.length !== batch.length) throw new WrongAnswer('the server has not answered for each message; check the address');
+    return outcomes;
   }
 
   /** Handles the failure of a whole request, whose batch is back in its lane. */
@@ -248,7 +263,7 @@ export class Publisher {
     if (mayBeStored(error)) for (const entry of batch) if (entry.atMostOnce) entry.finish(error);
     if (isTemporary(error)) return error;
     // One line may be at fault, and must fail only its own caller.
-    if (batch.length > 1 && code === 413) lane.window = batch.length >> 1;
+    if (batch.length > 1 && (code === 413 || (code === 400 && this.#isForJobs))) lane.window = batch.length >> 1;
     else for (const entry of batch) entry.finish(error);
     return undefined;
   }

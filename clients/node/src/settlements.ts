@@ -5,6 +5,7 @@ import { isOutage, isTemporary, member, path } from './client.js';
 import { BlipError, Refused } from './errors.js';
 import type { Source } from './leases.js';
 import { encode, type Line } from './payload.js';
+import { Publisher } from './publisher.js';
 
 /** The broker keeps this much of a failure's text. */
 export const MAX_REASON_LENGTH = 512;
@@ -68,16 +69,16 @@ export class Settlements {
   /** Publishes a result or, if that is refused, a note that tells the producer why. */
   async #publish({ topic, line, jobId, kept }: Reply): Promise<void> {
     const { client, pattern } = this.#source;
+    const publish = (what: Line) => Publisher.of(client, 'jobs').publish(topic, what, { patience: 0 });
     try {
       if (line instanceof Error) throw line;
       const size = Buffer.byteLength(line.payload, line.encoding ? 'base64' : 'utf8');
       if (size > MAX_RESULT_BYTES) throw new Refused(413, `it has ${size} bytes, which is too large to store`);
-      const send = () => client.publish(topic, line, 0);
+      const send = () => publish(line);
       // A full journal takes a result at QoS 0, and stores it once there is room.
       const sendToMemory = (error: unknown) => {
         if (!kept || !(error instanceof Refused) || error.code !== 507) throw error;
-        const atMostOnce = { ...line, qos: 0 };
-        return client.publish(topic, atMostOnce, 0);
+        return publish({ ...line, qos: 0 });
       };
       await send()
         .catch((error: unknown) => this.#repeat(send, error))
@@ -88,7 +89,7 @@ export class Settlements {
       const text = `cannot store the result of job ${jobId} in ${pattern}: ${why}`;
       this.#onError(cause instanceof Refused ? new Refused(cause.code, text) : new BlipError(text, { cause }));
       const note = encode(`the worker could not store it: ${why}`, { key: NO_RESULT_KEY + jobId, ttl: RESULT_TTL_MILLIS });
-      if (kept) await client.publish(topic, note, 0).catch(() => {});
+      if (kept) await publish(note).catch(() => {});
     }
   }
 

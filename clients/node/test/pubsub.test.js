@@ -63,9 +63,13 @@ const burst = (broker, topic) => Promise.all(range(60).map((n) => broker.publish
 
 /** Code for a program whose clock moves only with its requests. */
 const fiveSecondsPerRequest = `
-  import { subscribe } from 'node:diagnostics_channel';
+  import { Socket } from 'node:net';
   let requests = 0;
-  subscribe('http.client.request.start', () => requests++);
+  const { write } = Socket.prototype;
+  Socket.prototype.write = function (data, ...rest) {
+    if (/^(GET|POST) /.test(data)) requests++;
+    return write.call(this, data, ...rest);
+  };
   performance.now = () => 5000 * requests;`;
 
 /** Runs a test with a topic of its own. */
