@@ -4,6 +4,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.WhenFull;
 import io.blipmq.cli.admin.AuditCommand;
+import io.blipmq.cli.admin.BansCommand;
 import io.blipmq.cli.admin.ConnectionsCommand;
 import io.blipmq.cli.admin.ConnectorsCommand;
 import io.blipmq.cli.admin.DeadLetterShowCommand;
@@ -172,6 +173,7 @@ final class CommandLines {
     all.put("sessions", () -> listing(new SessionsCommand(blipmq)));
     all.put("retained", () -> listing(new RetainedCommand(blipmq)));
     all.put("keys", () -> listing(new KeysCommand(blipmq)));
+    all.put("bans", () -> listing(new BansCommand(blipmq)));
     all.put("passwd", () -> new PasswdCommand(blipmq));
     all.put("connectors", () -> new ConnectorsCommand(blipmq));
     all.put("settings", () -> new SettingsCommand(blipmq));

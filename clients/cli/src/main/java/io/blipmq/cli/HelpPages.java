@@ -35,7 +35,8 @@ final class HelpPages {
           new Section("Failed messages", "dead-letters resend"),
           new Section("Jobs", "job jobs schedules"),
           new Section("Monitoring", "stats top explain connections connectors audit"),
-          new Section("Administration", "settings keys passwd sessions cluster backup restore wal"),
+          new Section(
+              "Administration", "settings keys bans passwd sessions cluster backup restore wal"),
           new Section("Other commands", "bench completion version help"));
 
   private record Section(String heading, String commands) {}

@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
+import io.blipmq.api.Bans;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Cancellation;
@@ -372,6 +373,11 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
   @Override
   public Schedules schedules() {
     return new ScheduleCalls();
+  }
+
+  @Override
+  public Bans bans() {
+    return new RemoteBans(this);
   }
 
   <R> R call(Operation<R> operation, Object... arguments) {

@@ -2,6 +2,7 @@ package io.blipmq.console;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.BannedLogins;
 import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Secret;
@@ -94,6 +95,11 @@ final class BrowserSessions implements Authenticator {
   @Override
   public Principal anonymous() {
     return keys.anonymous();
+  }
+
+  @Override
+  public BannedLogins bans() {
+    return keys.bans();
   }
 
   @Override

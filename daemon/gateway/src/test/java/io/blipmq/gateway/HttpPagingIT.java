@@ -74,6 +74,7 @@ final class HttpPagingIT {
         bounded(template.endsWith("/messages") ? path + "?from=earliest&max=1000" : path);
       }
     }
+    assertThat(listed.remove("/bans")).isEqualTo(NAMES);
     assertThat(listed.remove("/schedules")).isEqualTo(MESSAGES);
     assertThat(listed)
         .isEqualTo(
@@ -102,6 +103,7 @@ final class HttpPagingIT {
     broker.admin().create(LONG, TopicOptions.defaults().withPartitions(MESSAGES));
     for (int i = 0; i < NAMES; i++) {
       broker.admin().create(LONG + i, TopicOptions.defaults());
+      broker.admin().bans().add("user:" + LONG + i, "");
       broker.unsubscribe(broker.subscribe(LONG, SubscribeOptions.group("g" + i), () -> {}));
     }
     for (int i = 0; i < LETTERS; i++) {

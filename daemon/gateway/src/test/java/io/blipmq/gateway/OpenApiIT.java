@@ -95,6 +95,7 @@ final class OpenApiIT {
     mqtt();
     lookup();
     manyTopics();
+    bans();
     String results = "/api/v1/topics/results%2Ft";
     http.post(results + "/messages", "x");
     call(
@@ -105,6 +106,13 @@ final class OpenApiIT {
     call("topic", "delete", "/api/v1/topics/{topic}", http.send("DELETE", T + "?dry_run=true", ""));
     call("topic", "delete", "/api/v1/topics/{topic}", http.send("DELETE", T, ""));
     assertThat(called).isEqualTo(described());
+  }
+
+  private void bans() {
+    String one = "/api/v1/bans/{login}";
+    call("ban", "put", one, http.send("PUT", "/api/v1/bans/user:a?duration_ms=60000&reason=r", ""));
+    call("bans", "get", "/api/v1/bans", http.get("/api/v1/bans"));
+    call("ban", "delete", one, http.send("DELETE", "/api/v1/bans/user:a", ""));
   }
 
   private void manyTopics() {

@@ -18,6 +18,7 @@ import io.blipmq.journal.Journal;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.metrics.NameGuard;
 import io.blipmq.server.metrics.StatusPages;
+import io.blipmq.server.operations.BanEnforcer;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.DaemonRequests;
 import io.blipmq.server.operations.Keys;
@@ -116,6 +117,8 @@ final class RunningBroker implements BlipServer.Serving {
       recovered.run();
       Keys keys = new Keys(config.keys(), process.logins().users(), process.logins().jwts());
       keys.open(broker);
+      BanEnforcer bans = new BanEnforcer(keys);
+      broker.admin().clients().enforceBans(bans);
       DaemonRequests requests = new DaemonRequests(config, keys, journal, process.cluster());
       // A new connector carries only later messages, so it must exist before clients can publish.
       Connectors connectors = Connectors.start(config.connectors(), broker);
@@ -127,6 +130,7 @@ final class RunningBroker implements BlipServer.Serving {
       gateway.whenFailed(broker::fail);
       broker.afterFailure(() -> Supervisor.startPlatformTask("blipmq-stop", gateway::abort));
       keys.whenRevoked(key -> gateway.reviewLogins(LoginReview.ending(key.name())));
+      bans.whenBanned(gateway::reviewLogins);
       process.logins().users().whenChanged(gateway::reviewLogins);
       requests.listening(gateway.addresses());
       if (keys.required() && isPublic(config.metrics())) {

@@ -42,6 +42,8 @@ import static io.blipmq.wire.Results.SEEK_PLAN;
 import static io.blipmq.wire.Results.SNAPSHOT;
 
 import io.blipmq.api.Admin;
+import io.blipmq.api.Ban;
+import io.blipmq.api.Bans;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
 import io.blipmq.api.ConnectionInfo;
@@ -219,6 +221,25 @@ public final class Operations {
           .add("job.retry", TOPIC, JOB, GROUP.or(""), Admin::retryJob, bit("retried"));
   public static final Operation<Optional<String>> NEWEST_JOB =
       ADMIN.add("job.newest", TOPIC, text("key"), Admin::newestJob, JOB.orNoRow());
+
+  // ---- bans
+
+  private static final Table<Bans> BANS = new Table<>(ALL, on -> on.admin().bans());
+
+  public static final Operation<Ban> ADD_BAN =
+      BANS.at(HttpRoute.of("PUT", "bans/{login}", 200, MANAGE))
+          .add(
+              "bans.add",
+              BanShapes.LOGIN,
+              BanShapes.DURATION,
+              BanShapes.REASON,
+              BanShapes::add,
+              BanShapes.BAN);
+  public static final Operation<Boolean> REMOVE_BAN =
+      BANS.at(HttpRoute.of("DELETE", "bans/{login}", 204, MANAGE).orMissing("%s is not banned"))
+          .add("bans.remove", BanShapes.LOGIN, Bans::remove, CHANGED);
+  public static final Operation<List<Ban>> LIST_BANS =
+      BANS.add("bans.list", AFTER, MAX, Bans::list, BanShapes.BAN.page());
 
   // ---- explanations
 

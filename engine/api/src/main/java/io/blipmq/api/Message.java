@@ -32,6 +32,12 @@ public final class Message {
   /** The header that {@link Builder#keepResult} sets to {@code true}. */
   public static final String KEEP_RESULT = "blip-keep-result";
 
+  /**
+   * The header with the name of the login that published the message, if that login's table has
+   * {@code add_sender}. The broker removes it from every message that a client sends.
+   */
+  public static final String SENDER = "blip-sender";
+
   /** A header without effect: every TTL counts from the receipt. */
   public static final String TTL_FROM_RECEIPT = "blip-ttl-from-receipt";
 

@@ -15,6 +15,7 @@ import io.blipmq.core.registry.recovery.LeaderNeeds;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.memory.MemoryPressure;
+import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 
@@ -91,6 +92,7 @@ final class Maintenance extends Timeout {
       }
       attemptWriting(() -> sweepRetained(hurried));
       attemptWriting(() -> ResultDeletion.sweep(registry));
+      attemptWriting(this::sweepBans);
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
@@ -120,6 +122,12 @@ final class Maintenance extends Timeout {
         && registry.services().clock().maySweep()
         && !registry.isShuttingDown()) {
       registry.tables().retained().sweep(hurried);
+    }
+  }
+
+  private void sweepBans() {
+    if (registry.services().clock().maySweep() && !registry.isShuttingDown()) {
+      registry.tables().bans().sweep(Instant.ofEpochMilli(registry.services().millis()));
     }
   }
 

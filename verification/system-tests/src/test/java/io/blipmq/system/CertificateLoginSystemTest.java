@@ -50,6 +50,7 @@ final class CertificateLoginSystemTest {
             .with("BLIPMQ_AUTH_KEYS", "name=admin;key=" + KEY + ";publish=#;subscribe=#;manage")
             .with("BLIPMQ_AUTH_CERTIFICATE_PUBLISH", "fleet/%u/#")
             .with("BLIPMQ_AUTH_CERTIFICATE_SUBSCRIBE", "fleet/%u/#")
+            .with("BLIPMQ_AUTH_CERTIFICATE_ADD_SENDER", "true")
             .with("BLIPMQ_HTTP_ALLOWED_ORIGINS", "*,https://own.example")
             .start();
   }
@@ -101,6 +102,26 @@ final class CertificateLoginSystemTest {
       assertThat(device.publish("fleet/d2/t")).isFalse();
       assertThat(askAsOperator("/api/v1/connections")).contains("\"cert:d1\"");
       awaitLog("protocol=mqtt principal=cert:d1");
+    }
+  }
+
+  @Test
+  void aCertificateIsNamedAsTheSenderUntilItIsBanned() throws Exception {
+    files.device("d7");
+    try (TlsPeer device = peer("d7");
+        BlipMQ operator =
+            BlipMQ.connect(ConnectOptions.to("127.0.0.1:" + daemon.port()).withApiKey(KEY))) {
+      assertThat(device.connect("d7")).isTrue();
+      assertThat(device.publish("fleet/d7/t")).isTrue();
+      assertThat(askAsOperator("/api/v1/topics/fleet%2Fd7%2Ft/messages?from=earliest"))
+          .contains("\"blip-sender\":\"cert:d7\"");
+      operator.admin().bans().add("cert:d7", "");
+      awaitLog("reason=banned");
+    }
+    assertThat(admits("d7")).isFalse();
+    assertThat(status("d7", PUBLISH.replace("d1", "d7"))).isEqualTo("403");
+    try (TlsPeer redis = peer("d7")) {
+      assertThat(redis.say("*1\r\n$4\r\nPING\r\n")).contains("cert:d7 is banned");
     }
   }
 

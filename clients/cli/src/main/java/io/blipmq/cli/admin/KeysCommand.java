@@ -12,6 +12,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -64,6 +65,7 @@ public final class KeysCommand implements Callable<Integer> {
     return all.isEmpty() ? "-" : all;
   }
 
+  // style: one parameter for each option
   @Command(
       name = "add",
       description = "Adds an API key and prints it. The key is never shown again.",
@@ -101,7 +103,8 @@ public final class KeysCommand implements Callable<Integer> {
           @Nullable List<String> groups,
       @Option(names = "--watch", description = "Allow viewing all statistics, but not payloads.")
           boolean watch,
-      @Option(names = "--manage", description = "Allow managing the broker.") boolean manage)
+      @Option(names = "--manage", description = "Allow managing the broker.") boolean manage,
+      @Mixin KeyLimitOptions limits)
       throws IOException {
     ObjectNode key = JsonMapper.shared().createObjectNode();
     key.put("name", name).put("manage", manage).put("watch", watch);
@@ -114,6 +117,7 @@ public final class KeysCommand implements Callable<Integer> {
     if (groups != null) {
       groups.forEach(key.putArray("groups")::add);
     }
+    limits.addTo(key);
     JsonNode added = blipmq.api().post(HttpApi.path(KEYS), key);
     blipmq.found(added, true, added.path("key").asString());
     if (added.path("until_restart").asBoolean()) {

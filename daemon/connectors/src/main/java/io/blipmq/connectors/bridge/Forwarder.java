@@ -1,6 +1,7 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
@@ -88,10 +89,20 @@ final class Forwarder {
     sink.send(incoming.with(marked, held::settle, held::refuse));
   }
 
-  /** Returns a message as it leaves a bridge. Its delay has already passed at the source. */
+  /**
+   * Returns a message as it leaves a bridge. Its delay has already passed at the source, and its
+   * sender, which the target cannot verify, is left out.
+   */
   static Message.Builder marked(Message message, String bridge) {
     String passed = message.headers().getOrNull(PASSED);
+    Headers headers = message.headers();
+    for (Headers.Header header : message.headers()) {
+      if (Message.SENDER.equalsIgnoreCase(header.name())) {
+        headers = headers.without(header.name());
+      }
+    }
     return message.toBuilder()
+        .headers(headers)
         .delayMillis(0)
         .header(PASSED, passed == null ? bridge : passed + " " + bridge);
   }

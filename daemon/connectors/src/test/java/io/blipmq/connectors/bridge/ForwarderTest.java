@@ -22,6 +22,15 @@ final class ForwarderTest {
   }
 
   @Test
+  void aMessageLeavesItsSenderBehind() {
+    Message sent =
+        Message.builder("x").header(Message.SENDER, "a").header("BLIP-Sender", "b").build();
+
+    assertThat(Forwarder.marked(sent, "edge").build().headers().toMap())
+        .containsOnlyKeys(Forwarder.PASSED);
+  }
+
+  @Test
   void leavesOutWhatIsTooMuchAtQos0AndNothingAtQos1() {
     for (int i = 0; i < 20; i++) {
       forward(QoS.AT_MOST_ONCE);

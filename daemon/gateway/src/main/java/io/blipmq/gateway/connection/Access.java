@@ -8,15 +8,30 @@ import io.blipmq.api.TopicName;
 import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the permissions of one connection or request, and counts the denials. Any thread.
  *
  * @param principal the client's identity
+ * @param meter counts what is {@linkplain #sent sent}, on the connection's event loop; null unless
+ *     the login's rate is limited
  */
-public record Access(Principal principal, GatewayStats stats) {
+public record Access(Principal principal, GatewayStats stats, @Nullable Meter meter) {
+  /** Counts a client's publishes toward its login's rate. */
+  @FunctionalInterface
+  public interface Meter {
+    /** Throws {@link BlipException.QueueFull} if the protocol refuses publishes above the rate. */
+    void count(int messages, long bytes);
+  }
+
+  public Access(Principal principal, GatewayStats stats) {
+    this(principal, stats, null);
+  }
+
   /** Throws {@link BlipException.NotPermitted} unless the client may publish to the topic. */
   public void publish(String topic) {
     if (!principal.permissions().mayPublish(topic)) {
@@ -85,28 +100,54 @@ public record Access(Principal principal, GatewayStats stats) {
   }
 
   /**
-   * Returns a client's message as it is published: a request is marked, for a private reply.
+   * Returns a client's message as it is published, and counts it toward the login's rate. The
+   * message {@linkplain #signed names its true sender} or none, and a request is marked for a
+   * private reply. Every protocol passes every message through this method.
    *
    * @throws BlipException.NotPermitted if a JWT's holder asks for a reply to somebody else
+   * @throws BlipException.QueueFull as {@link #checkRate} does
    */
   public Message sent(Message message) {
+    if (meter != null) {
+      meter.count(1, SentMessages.bytes(message));
+    }
     if (principal.isJwt()) {
       checkReplyTopic(message);
     }
-    return principal.permissions().namesInbox()
-        ? PrivateReplies.request(message, principal.name())
-        : message;
+    return signed(
+        principal.permissions().namesInbox()
+            ? PrivateReplies.request(message, principal.name())
+            : message);
   }
 
-  /** Like {@link #sent(Message)}, for a batch. */
+  /** Like {@link #sent(Message)}, for a batch. It is copied only if a message changes. */
+  @SuppressWarnings("ReferenceEquality") // an unchanged message is the same instance
   public List<Message> sent(List<Message> messages) {
-    if (principal.permissions().namesInbox()) {
-      return messages.stream().map(this::sent).toList();
+    List<Message> changed = null;
+    for (int i = 0; i < messages.size(); i++) {
+      Message message = messages.get(i);
+      Message published = sent(message);
+      if (published != message) {
+        changed = changed == null ? new ArrayList<>(messages) : changed;
+        changed.set(i, published);
+      }
     }
-    if (principal.isJwt()) {
-      messages.forEach(this::checkReplyTopic);
+    return changed == null ? messages : changed;
+  }
+
+  /** Returns a message whose header {@link Message#SENDER} is the login's name, or is absent. */
+  public Message signed(Message message) {
+    Message own = SentMessages.withoutSender(message);
+    return principal.permissions().policy().addsSender()
+        ? own.toBuilder().header(Message.SENDER, principal.name()).build()
+        : own;
+  }
+
+  /** Throws {@link BlipException.QueueFull} for an HTTP request whose login is above its rate. */
+  public void checkRate() {
+    if (meter != null) {
+      meter.count(0, 0);
     }
-    return messages;
   }
 
   /**

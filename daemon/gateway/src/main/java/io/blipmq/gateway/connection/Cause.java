@@ -19,6 +19,8 @@ public enum Cause {
   ADMINISTRATOR,
   /** The key, user or certificate of the connection has ended, or has lost a permission. */
   KEY_REVOKED,
+  /** An operator has banned the connection's login. */
+  BANNED,
   /** The connection's browser token or JWT has expired. */
   TOKEN_EXPIRED,
   NOT_LEADER,

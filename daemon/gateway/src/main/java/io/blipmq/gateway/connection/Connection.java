@@ -8,6 +8,7 @@ import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The life cycle of a client's connection, for every protocol: its start and end, who the client
@@ -15,7 +16,8 @@ import java.util.Optional;
  * except for {@link #executor}, {@link #mailbox} and {@link #client}.
  *
  * <p>An exception closes this connection and no other. A client that does not {@linkplain
- * #introduced introduce itself} in time is disconnected, and so is one whose key is revoked.
+ * #introduced introduce itself} in time is disconnected, and so is one whose key is revoked. Every
+ * login passes {@link #enter}, which applies bans and limits.
  */
 @SuppressWarnings("NullAway.Init") // handlerAdded initializes the fields before any other call
 public abstract class Connection extends ChannelInboundHandlerAdapter {
@@ -28,6 +30,12 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   private PublishedTopics published;
   private Access access;
   private String loginClientId = "";
+  private LoginUsage.@Nullable Seat seat;
+
+  /** Why the identity that the client has without a login was refused; null if it was not. */
+  private @Nullable BlipException shutOut;
+
+  private boolean entered;
   private boolean loggedIn;
   private boolean ended;
 
@@ -81,6 +89,11 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   /** Called when the client's JWT has expired. Nothing more may be begun or delivered for it. */
   protected abstract void jwtExpired();
 
+  /** Returns whether the protocol has a command with which a client can log in. */
+  protected boolean hasLoginCommand() {
+    return false;
+  }
+
   // ---- components
 
   public final GatewayServices services() {
@@ -131,22 +144,101 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
 
   /** Returns whether the client has logged in or needs no login. */
   public final boolean isAuthorized() {
-    return loggedIn || !services.authenticator().required();
+    return loggedIn || (shutOut == null && !services.authenticator().required());
   }
 
-  /** Logs the client in with an API key. Returns false and changes nothing if it is not valid. */
+  /** Returns the ban or limit because of which a client that needs no login is not authorized. */
+  public final Optional<BlipException> shutOut() {
+    return Optional.ofNullable(shutOut);
+  }
+
+  /**
+   * Logs the client in with an API key. Returns false and changes nothing if it is not valid.
+   * Throws as {@link #enter} does.
+   */
   public final boolean authenticate(String apiKey) {
     Optional<Principal> owner = services.authenticate(apiKey);
     owner.ifPresent(this::actAs);
     return owner.isPresent();
   }
 
-  /** Sets the principal. Call it in the task that checked the key, so a revocation finds it. */
+  /**
+   * Sets the principal. Call it in the task that checked the key, so a revocation finds it. Throws
+   * as {@link #enter} does.
+   */
   protected final void actAs(Principal principal) {
+    actAs(principal, "");
+  }
+
+  private void actAs(Principal principal, String clientId) {
+    enter(principal, clientId);
+    loginClientId = clientId;
     loggedIn = true;
     become(principal);
     TokenExpiry.watch(context.channel(), services);
   }
+
+  /**
+   * Counts the connection as one of a login, instead of its earlier one. A refusal changes nothing.
+   *
+   * @throws BlipException.NotPermitted if the login is banned
+   * @throws BlipException.QueueFull if it has all the connections that it may have
+   */
+  private void enter(Principal principal, String clientId) {
+    services.authenticator().bans().check(principal);
+    seat = services.usage().take(principal, clientId, seat);
+    entered = true;
+    // A new connection must not escape the debt of its login.
+    spend(0, 0);
+  }
+
+  /** Enters with a certificate, with the key of a WebSocket's request, or anonymously, once. */
+  final void enterWithoutLogin() {
+    if (entered || !isAuthorized()) {
+      return;
+    }
+    try {
+      enter(access.principal(), "");
+      become(access.principal());
+    } catch (BlipException e) {
+      shutOut = e;
+      Cause cause = e instanceof BlipException.NotPermitted ? Cause.BANNED : Cause.QUEUE_FULL;
+      if (!hasLoginCommand()) {
+        client.closeLater(cause, String.valueOf(e.getMessage()));
+      }
+      access = services.access(Principal.NOBODY);
+    }
+  }
+
+  /**
+   * Enters for one request, until {@link #leave}. Its publishes are all refused if the login is
+   * above its rate, and otherwise all counted. Throws as {@link #enter} does.
+   */
+  protected final Access enterRequest(Principal principal) {
+    enter(principal, "");
+    LoginUsage.Seat own = seat;
+    return own == null
+        ? services.access(principal)
+        : new Access(principal, services.stats(), new RequestMeter(principal, own));
+  }
+
+  /** Stops counting the connection as one of its login. */
+  protected final void leave() {
+    if (seat != null) {
+      seat.leave();
+      seat = null;
+    }
+  }
+
+  private void spend(int messages, long bytes) {
+    long waitNanos = seat == null ? 0 : seat.spend(messages, bytes);
+    if (waitNanos > 0) {
+      slowDown(waitNanos);
+    }
+  }
+
+  /** Called when the next command must wait, because the login is above its rate. */
+  void slowDown(long nanos) {}
 
   /** Takes the result of a login, and returns the refusal, if any. */
   final Optional<BlipException> admit(Login login, Optional<Principal> checked) {
@@ -165,9 +257,12 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
               "only a token with the same issuer and subject, and at least the same permissions,"
                   + " renews this login; use a new connection"));
     }
-    loginClientId = login.clientId();
-    actAs(next);
-    return Optional.empty();
+    try {
+      actAs(next, login.clientId());
+      return Optional.empty();
+    } catch (BlipException e) {
+      return Optional.of(e);
+    }
   }
 
   /** Returns the client ID on which the permissions of its login depend; empty if there is none. */
@@ -189,7 +284,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   protected void permissionsGrown() {}
 
   private void become(Principal principal) {
-    access = services.access(principal);
+    boolean metered = principal.permissions().policy().limitsRate();
+    access = new Access(principal, services.stats(), metered ? this::spend : null);
     client.introduced(protocol, principal, client.client());
   }
 
@@ -201,6 +297,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
    */
   public final void introduced(String name) {
     client.introduced(protocol, access.principal(), name);
+    enterWithoutLogin();
     if (isAuthorized() && HandshakeTimeout.met(context)) {
       services.stats().log().connected(client);
     }
@@ -247,6 +344,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   final void end() {
     if (!ended) {
       ended = true;
+      leave();
       try {
         // This comes first, so that it precedes the event of a connection that takes over.
         client.left(services.connections().presence());

@@ -188,7 +188,7 @@ public final class Connections {
     Optional<Permissions> now =
         review.permissions(held, stream == null ? "" : stream.loginClientId());
     if (now.isEmpty()) {
-      connection.endLogin(Cause.KEY_REVOKED, "");
+      connection.endLogin(review.isBan() ? Cause.BANNED : Cause.KEY_REVOKED, "");
     } else if (!now.get().keeps(held.permissions())) {
       connection.endLogin(Cause.KEY_REVOKED, "it has lost a permission");
     } else if (stream != null && !stream.isClosing()) {

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param connections all connections of the gateway
  * @param serverName the name that the server reports to clients
  * @param goingDown true once the server has begun to shut down
+ * @param usage the connections and rates of the logins that have limits
  */
 public record GatewayServices(
     Supplier<Broker> startedBroker,
@@ -34,7 +35,31 @@ public record GatewayServices(
     BufferMemory buffers,
     Connections connections,
     String serverName,
-    AtomicBoolean goingDown) {
+    AtomicBoolean goingDown,
+    LoginUsage usage) {
+
+  /** Creates the services of a new gateway. */
+  // style: one parameter for each component
+  public GatewayServices(
+      Supplier<Broker> startedBroker,
+      Authenticator authenticator,
+      Limits limits,
+      GatewayStats stats,
+      BufferMemory buffers,
+      Connections connections,
+      String serverName,
+      AtomicBoolean goingDown) {
+    this(
+        startedBroker,
+        authenticator,
+        limits,
+        stats,
+        buffers,
+        connections,
+        serverName,
+        goingDown,
+        new LoginUsage(System::nanoTime));
+  }
 
   /** The error text for clients during a shutdown. */
   public static final String SHUTTING_DOWN = "the server is shutting down; connect again later";
@@ -189,6 +214,6 @@ public record GatewayServices(
 
   private GatewayServices with(Authenticator other) {
     return new GatewayServices(
-        startedBroker, other, limits, stats, buffers, connections, serverName, goingDown);
+        startedBroker, other, limits, stats, buffers, connections, serverName, goingDown, usage);
   }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
 final class ReadGate {
   private final Channel channel;
   private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
+  private boolean overRate;
 
   ReadGate(Channel channel) {
     this.channel = channel;
@@ -27,7 +28,9 @@ final class ReadGate {
     /** The client's publishes are not confirmed yet. */
     UNCONFIRMED("the broker has not yet confirmed what the client published"),
     /** The client does not read its answers. */
-    UNREAD_ANSWERS("the client is not reading its responses");
+    UNREAD_ANSWERS("the client is not reading its responses"),
+    /** The commands wait for the {@link Throttle}. */
+    OVER_RATE("its login has reached its limit of messages or bytes a second");
 
     private final String text;
 
@@ -43,7 +46,16 @@ final class ReadGate {
 
   /** Returns why reading has stopped; empty if it has not. Any thread; the result may be stale. */
   Optional<Reason> why() {
-    return reasons.stream().findFirst();
+    return reasons.stream().findFirst().map(first -> overRate ? Reason.OVER_RATE : first);
+  }
+
+  /** Notes that no command is taken. Reading stops only once one waits, so a close is noticed. */
+  void overRate(boolean now) {
+    overRate = now;
+  }
+
+  boolean isOverRate() {
+    return overRate;
   }
 
   /** Stops reading. */

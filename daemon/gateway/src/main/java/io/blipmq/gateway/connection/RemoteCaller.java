@@ -49,6 +49,11 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public boolean isKnownAs(String login) {
+    return access.principal().isKnownAs(login);
+  }
+
+  @Override
   public void checkWatch() {
     access.watch();
   }

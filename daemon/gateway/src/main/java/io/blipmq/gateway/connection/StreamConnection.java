@@ -24,13 +24,15 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
+// style: one flow of commands, with every condition that stops it
 /**
  * A connection whose protocol reads commands from a stream of bytes, and writes answers and
  * deliveries to one. Used on the connection's event loop only.
  *
  * <p>All bytes that it holds in either direction are counted in {@link BufferMemory}. It stops
- * reading while too many publishes are unanswered, while the client leaves its answers unread, and
- * while the protocol has {@linkplain #pause paused} it with commands waiting.
+ * reading while too many publishes are unanswered, while the client leaves its answers unread,
+ * while its login is above its rate, and while the protocol has {@linkplain #pause paused} it with
+ * commands waiting.
  */
 @SuppressWarnings("NullAway.Init") // acquire initializes the fields before any other call
 public abstract class StreamConnection extends Connection {
@@ -44,6 +46,7 @@ public abstract class StreamConnection extends Connection {
   private PublishAnswers answers;
   private FeedScheduler scheduler;
   private @Nullable PendingLogin pendingLogin;
+  private @Nullable Throttle throttle;
   private boolean paused;
   private boolean closing;
   private boolean finishing;
@@ -87,6 +90,12 @@ public abstract class StreamConnection extends Connection {
     return true;
   }
 
+  /**
+   * Called a few times a second while commands wait because the login is above its rate. A protocol
+   * with a keep-alive must keep both sides from ending the connection.
+   */
+  protected void heldBack() {}
+
   /** Returns whether a shutdown should wait for answers to commands that have begun. */
   protected boolean owesAnswers() {
     return false;
@@ -124,13 +133,22 @@ public abstract class StreamConnection extends Connection {
         && !paused
         && !finishing
         && pendingLogin == null
+        && !gate.isOverRate()
         && !awaitsAnswer()
         && !outbound.overfull();
   }
 
-  /** Returns whether reading has stopped until earlier publishes are confirmed. */
+  /** Returns whether reading has stopped until earlier publishes are confirmed or paid for. */
   final boolean isBlocked() {
-    return gate.why().equals(Optional.of(ReadGate.Reason.UNCONFIRMED));
+    return gate.why().filter(reason -> reason != ReadGate.Reason.UNREAD_ANSWERS).isPresent();
+  }
+
+  @Override
+  final void slowDown(long nanos) {
+    if (throttle == null) {
+      throttle = new Throttle(this, gate);
+    }
+    throttle.hold(nanos);
   }
 
   private boolean awaitsAnswer() {
@@ -174,9 +192,10 @@ public abstract class StreamConnection extends Connection {
    * The next command waits while another thread checks a password or fetches a signing key.
    *
    * @param outcome gets the refusal, if any: {@link BlipException.Unauthenticated}, {@link
-   *     BlipException.QueueFull} if too many checks wait, {@link BlipException.ShuttingDown} if a
-   *     signing key cannot be fetched, or {@link BlipException.Conflict} if the login cannot renew
-   *     the connection's JWT. Not called if the connection ends first.
+   *     BlipException.NotPermitted} for a ban, {@link BlipException.QueueFull} if too many checks
+   *     wait or the login has too many connections, {@link BlipException.ShuttingDown} if a signing
+   *     key cannot be fetched, or {@link BlipException.Conflict} if the login cannot renew the
+   *     connection's JWT. Not called if the connection ends first.
    */
   public final void logIn(Login login, Consumer<Optional<BlipException>> outcome) {
     CompletableFuture<Optional<Principal>> checked = services().login(login);
@@ -239,7 +258,7 @@ public abstract class StreamConnection extends Connection {
    */
   public final void publish(
       BrokerTopic topic, Message sent, Consumer<Optional<ErrorCode>> refused) {
-    Message message = topic.label(Objects.requireNonNull(lastName), sent);
+    Message message = topic.label(Objects.requireNonNull(lastName), access().sent(sent));
     int limit = services().limits().maxMessageBytes();
     if (message.size() > limit) {
       String text =
@@ -429,6 +448,9 @@ public abstract class StreamConnection extends Connection {
     if (pendingLogin != null) {
       pendingLogin.abandon();
     }
+    if (throttle != null) {
+      throttle.stop();
+    }
     inbound.release();
     outbound.discard();
     scheduler.removeAll();
@@ -450,6 +472,10 @@ public abstract class StreamConnection extends Connection {
     if (isClosing()) {
       bytes.skipBytes(bytes.readableBytes());
       return true;
+    }
+    if (!hasLoginCommand()) {
+      // Even the first command must wait for the debt of its login.
+      enterWithoutLogin();
     }
     if (!mayTake()) {
       return false;

@@ -68,6 +68,8 @@ final class FrameConnection extends StreamConnection {
         throw unknown(type);
       } else if (isAuthorized()) {
         refuse(correlationId, Nacks.INVALID, "HELLO not performed");
+      } else if (shutOut().isPresent()) {
+        throw shutOut().get();
       } else {
         refuse(correlationId, Nacks.UNAUTHENTICATED, "unauthenticated");
       }
@@ -192,6 +194,19 @@ final class FrameConnection extends StreamConnection {
     if (session != null && isAuthorized()) {
       introduced("");
       splitter.maxLength(FrameDescriptor.MAX_LENGTH);
+    }
+  }
+
+  @Override
+  protected boolean hasLoginCommand() {
+    return true;
+  }
+
+  /** A client takes any frame as a sign of life. */
+  @Override
+  protected void heldBack() {
+    if (session instanceof PushSession && !outbound().overfull()) {
+      ServerFrameEncoder.encode(outbound().buffer(), 0, new ClientFrame.Ping());
     }
   }
 

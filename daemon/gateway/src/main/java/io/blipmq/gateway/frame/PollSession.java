@@ -84,7 +84,8 @@ final class PollSession implements FrameSession {
           "payload too large: " + message.size() + " bytes, limit " + limit);
     }
     BrokerTopic topic = connection.published().topic(frame.topic(), connection.access());
-    answers.batch(topic, topic.label(frame.topic(), message), new Answer(correlationId, bytes));
+    Message sent = topic.label(frame.topic(), connection.access().sent(message));
+    answers.batch(topic, sent, new Answer(correlationId, bytes));
   }
 
   /** Writes a NACK if the publish failed, and nothing otherwise. */

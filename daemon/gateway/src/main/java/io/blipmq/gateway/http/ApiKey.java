@@ -24,9 +24,12 @@ public final class ApiKey {
    *
    * @throws BlipException.Unauthenticated if its key is invalid, or missing where one is required
    * @throws BlipException.SigningKeyUnavailable if the signing key of its JWT is not known yet
+   * @throws BlipException.NotPermitted if it is banned
    */
   public static Principal principal(HttpRequest head, Query query, GatewayServices services) {
-    return now(login(of(head, query), services));
+    Principal principal = now(login(of(head, query), services));
+    services.authenticator().bans().check(principal);
+    return principal;
   }
 
   /** Returns the result of a login, or throws as {@link #principal} does. */

@@ -3,6 +3,7 @@ package io.blipmq.gateway.http;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Connection;
 import io.blipmq.gateway.connection.HandshakeTimeout;
@@ -109,6 +110,7 @@ final class HttpConnection extends Connection {
   private void endExchange(boolean answered) {
     Exchange last = exchange;
     exchange = null;
+    leave();
     if (last != null) {
       last.end(answered);
     }
@@ -263,16 +265,23 @@ final class HttpConnection extends Connection {
       }
       case RequestAdmission.Waiting ignored -> throw new IllegalStateException("not decided yet");
       case RequestAdmission.Upgraded upgraded -> upgrade(request, upgraded.target());
-      case RequestAdmission.Admitted admitted -> {
-        Exchange current =
-            new Exchange(
-                this,
-                admitted.request(request, body.take()),
-                services().access(admitted.principal()));
-        exchange = current;
-        handle(admitted.route().endpoint(), current);
-      }
+      case RequestAdmission.Admitted admitted -> serve(request, admitted);
     }
+  }
+
+  /** The request counts as a connection of its login until it is answered. */
+  private void serve(HttpRequest request, RequestAdmission.Admitted admitted) {
+    Access access;
+    try {
+      access = enterRequest(admitted.principal());
+    } catch (BlipException e) {
+      body.release();
+      answer(bare(request), Problem.of(e).response());
+      return;
+    }
+    Exchange current = new Exchange(this, admitted.request(request, body.take()), access);
+    exchange = current;
+    handle(admitted.route().endpoint(), current);
   }
 
   /** Creates an exchange for a request that reaches no endpoint. */
@@ -330,6 +339,7 @@ final class HttpConnection extends Connection {
   }
 
   void answer(Exchange answered, Response response) {
+    leave();
     response.problem().ifPresent(problem -> client().refused(problem.cause(), problem.detail()));
     transmission().answer(response).addListener(written -> sent(answered, written.isSuccess()));
   }

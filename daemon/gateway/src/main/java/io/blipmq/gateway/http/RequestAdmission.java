@@ -141,6 +141,7 @@ sealed interface RequestAdmission {
       return new Waiting(login);
     }
     Principal principal = ApiKey.now(login);
+    httpContext.services().authenticator().bans().check(principal);
     long announced = HttpUtil.getContentLength(head, 0L);
     int most = match.route().body() ? httpContext.config().maxBodyBytes() : 0;
     if (announced > most) {

@@ -15,6 +15,7 @@ final class KeepAlive {
   private final long limitNanos;
   private final Runnable silent;
   private long lastHeardNanos;
+  private long lastAnswerNanos;
   private @Nullable Future<?> timer;
 
   /** Starts the timer; 0 seconds disables it. */
@@ -23,6 +24,7 @@ final class KeepAlive {
     this.limitNanos = TimeUnit.SECONDS.toNanos(seconds) * 3 / 2;
     this.silent = silent;
     heard();
+    lastAnswerNanos = lastHeardNanos;
     if (seconds > 0) {
       check();
     }
@@ -30,6 +32,17 @@ final class KeepAlive {
 
   void heard() {
     lastHeardNanos = executor.nanoTime();
+  }
+
+  /**
+   * Notes that packets have arrived which the broker leaves unread. Returns true twice in each keep
+   * alive, when the client is due an answer.
+   */
+  boolean heldBack() {
+    heard();
+    boolean due = limitNanos > 0 && lastHeardNanos - lastAnswerNanos >= limitNanos / 3;
+    lastAnswerNanos = due ? lastHeardNanos : lastAnswerNanos;
+    return due;
   }
 
   private void check() {

@@ -218,11 +218,25 @@ final class MessageMapping {
     return bytes.length > 0xFFFF ? null : bytes;
   }
 
+  /** Replaces the senders that a client has packed with the broker's, if there is one. */
+  private static List<String> withSender(List<String> packed, @Nullable String sender) {
+    List<String> pairs = new ArrayList<>(packed.size() + 2);
+    for (int i = 0; i + 1 < packed.size(); i += 2) {
+      if (!Message.SENDER.equalsIgnoreCase(packed.get(i))) {
+        pairs.addAll(packed.subList(i, i + 2));
+      }
+    }
+    if (sender != null) {
+      pairs.addAll(List.of(Message.SENDER, sender));
+    }
+    return pairs;
+  }
+
   private static List<String> userProperties(Message message) {
     Headers headers = message.headers();
     String packed = headers.getOrNull(USER_PROPERTIES);
     if (packed != null) {
-      return unpacked(packed);
+      return withSender(unpacked(packed), headers.getOrNull(Message.SENDER));
     }
     List<String> pairs = new ArrayList<>(2 * headers.size() + 2);
     String key = message.keyOrNull();

@@ -13,6 +13,7 @@ import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
+import io.blipmq.gateway.mqtt.packet.PacketEncoder;
 import io.blipmq.gateway.mqtt.packet.PacketReader;
 import io.blipmq.gateway.mqtt.packet.ReasonCode;
 import io.netty.buffer.ByteBuf;
@@ -105,7 +106,7 @@ final class MqttConnection extends StreamConnection {
         logIn(
             login,
             why -> {
-              if (why.isPresent()) {
+              if (why.filter(MqttConnection::isAboutCredential).isPresent()) {
                 ConnectAdmission.explainUnknownLogin(login, why.get(), services(), client());
               }
               admit(opening, why);
@@ -115,6 +116,19 @@ final class MqttConnection extends StreamConnection {
       Objects.requireNonNull(open).packet(packet);
     }
     return mayTake();
+  }
+
+  private static boolean isAboutCredential(BlipException refusal) {
+    return refusal instanceof BlipException.Unauthenticated
+        || refusal instanceof BlipException.ShuttingDown;
+  }
+
+  /** Answers the PINGREQ that may be among the unread packets, before its client gives up. */
+  @Override
+  protected void heldBack() {
+    if (keepAlive != null && keepAlive.heldBack() && !outbound().overfull()) {
+      PacketEncoder.pong(outbound().buffer());
+    }
   }
 
   @Override
@@ -127,6 +141,11 @@ final class MqttConnection extends StreamConnection {
         closeWhenAnswered();
       }
     }
+  }
+
+  @Override
+  protected boolean hasLoginCommand() {
+    return true;
   }
 
   @Override
@@ -148,7 +167,7 @@ final class MqttConnection extends StreamConnection {
   private Optional<BlipException> logInWithToken(String token) {
     try {
       actAs(new Tokens(services()).verify(token));
-    } catch (BlipException.Unauthenticated e) {
+    } catch (BlipException e) {
       return Optional.of(e);
     }
     return Optional.empty();
@@ -157,6 +176,9 @@ final class MqttConnection extends StreamConnection {
   /** Continues with CONNECT once the login has been checked. */
   private void admit(ClientPacket.Connect opening, Optional<BlipException> refusal) {
     try {
+      if (refusal.orElse(null) instanceof BlipException.NotPermitted ban) {
+        throw MalformedPacketException.of(ReasonCode.BANNED, String.valueOf(ban.getMessage()));
+      }
       if (refusal.isPresent()) {
         throw ConnectAdmission.refusal(opening.credentials(), refusal.get());
       }

@@ -33,6 +33,7 @@ final class Reasons {
       case ReasonCode.SERVER_SHUTTING_DOWN, ReasonCode.SERVER_UNAVAILABLE -> Cause.SHUTDOWN;
       case ReasonCode.SESSION_TAKEN_OVER -> Cause.TAKEN_OVER;
       case ReasonCode.ADMINISTRATIVE_ACTION -> Cause.ADMINISTRATOR;
+      case ReasonCode.BANNED -> Cause.BANNED;
       case ReasonCode.KEEP_ALIVE_TIMEOUT -> Cause.KEEP_ALIVE;
       case ReasonCode.PACKET_TOO_LARGE -> Cause.TOO_LARGE;
       case ReasonCode.SERVER_BUSY, ReasonCode.QUOTA_EXCEEDED -> Cause.QUEUE_FULL;

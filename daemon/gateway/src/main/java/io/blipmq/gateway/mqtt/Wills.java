@@ -93,21 +93,14 @@ final class Wills {
   }
 
   /**
-   * Discards the wills of the users whose passwords a reload has ended. Their credentials cannot
-   * show that later.
+   * Discards the wills of the users whose passwords a reload has ended, and those of a banned name.
+   * Their credentials cannot show that later.
    */
   void review(LoginReview review) {
     table
         .entries()
         .forEach((clientId, will) -> {
-          Optional<Principal> user =
-              will.headers()
-                  .get(CREDENTIAL)
-                  .flatMap(Credential::parse)
-                  .map(Credential::name)
-                  .or(() -> will.headers().get(PRINCIPAL))
-                  .map(name -> new Principal(name, Permissions.NONE))
-                  .filter(Principal::isUser);
+          Optional<Principal> user = owner(will).filter(one -> one.isUser() || review.isBan());
           if (user.isPresent() && review.permissions(user.get(), clientId).isEmpty()) {
             if (waiting.containsKey(clientId)) {
               // The end of an open connection is reported by itself.
@@ -116,6 +109,15 @@ final class Wills {
             published(clientId, will);
           }
         });
+  }
+
+  private static Optional<Principal> owner(Message will) {
+    return will.headers()
+        .get(CREDENTIAL)
+        .flatMap(Credential::parse)
+        .map(Credential::name)
+        .or(() -> will.headers().get(PRINCIPAL))
+        .map(name -> new Principal(name, Permissions.NONE));
   }
 
   /**
@@ -150,7 +152,8 @@ final class Wills {
    */
   void put(Session session, ClientPacket.Publish will, Principal principal, Credential credential) {
     String owner = principal.permissions() == Permissions.ALL ? "" : principal.name();
-    Message sent = MessageMapping.message(will, session.pseudonym, 0);
+    Message sent =
+        services.access(principal).signed(MessageMapping.message(will, session.pseudonym, 0));
     Message message =
         sent.toBuilder()
             .headers(
@@ -302,6 +305,7 @@ final class Wills {
       if (!valid) {
         throw new BlipException.NotPermitted("its client's key, password or certificate has ended");
       }
+      owner(will).ifPresent(services.authenticator().bans()::check);
       var checked = RemoteCaller.detached(services, access(clientId, will));
       var target = checked.topicToPublish(topic);
       target.publish(

@@ -182,7 +182,12 @@ final class Pipeline {
   private Reply start(Request.Valid request) {
     String name = request.command().name();
     if (!connection.isAuthorized() && !BEFORE_LOGIN.contains(name)) {
-      return refuse(RedisError.of(ErrorCode.UNAUTHENTICATED, "Authentication required."));
+      return refuse(
+          connection
+              .shutOut()
+              .map(RedisError::of)
+              .orElseGet(
+                  () -> RedisError.of(ErrorCode.UNAUTHENTICATED, "Authentication required.")));
     }
     if (connection.onlyListens() && !isSubscription(name) && !name.matches("ping|quit")) {
       return new RedisError(

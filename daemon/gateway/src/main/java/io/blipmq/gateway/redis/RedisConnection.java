@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
+// style: the single view that commands have of their connection
 /** A connection that speaks RESP. On its event loop. */
 final class RedisConnection extends StreamConnection implements Client {
   /** The size limit of an argument before the login, as in Redis. It is never lower afterwards. */
@@ -116,6 +117,9 @@ final class RedisConnection extends StreamConnection implements Client {
     if (!begun) {
       begun = true;
       identify("");
+      if (!mayTake()) {
+        return;
+      }
     }
     try {
       int start = in.readerIndex();
@@ -222,6 +226,11 @@ final class RedisConnection extends StreamConnection implements Client {
         && !worker
         && pendingPushes != null
         && !services().broker().journaled();
+  }
+
+  @Override
+  protected boolean hasLoginCommand() {
+    return true;
   }
 
   @Override
@@ -399,10 +408,11 @@ final class RedisConnection extends StreamConnection implements Client {
         throw new BlipException.TooLarge(limit.refusal(message));
       }
     }
+    List<Message> sent = access().sent(messages);
     PendingReply reply = pending();
     var listener = new AppendReply(appended, reply, mailbox()::post);
     answers().batchOptions(Durability.MEMORY, Publication.DEADLINE_NANOS, AppendReply.ROUTING);
-    answers().batch(topic, messages, listener, pipeline.isWithinExec());
+    answers().batch(topic, sent, listener, pipeline.isWithinExec());
     return reply;
   }
 

@@ -1,7 +1,9 @@
 package io.blipmq.server.config;
 
 import io.blipmq.gateway.SubjectNames;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.auth.Principal;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
@@ -14,6 +16,13 @@ public record CertificateUsers(Map<String, User.Rules> named, User.Rules others)
   /** Returns the principal for the name in a certificate, on a connection with this client ID. */
   public Principal principal(String name, String clientId) {
     return new Principal(Principal.CERTIFICATE_PREFIX + name, rules(name).resolve(name, clientId));
+  }
+
+  /** Returns a copy in which every name has these limits. */
+  CertificateUsers withPolicy(LoginPolicy policy) {
+    Map<String, User.Rules> limited = new HashMap<>(named);
+    limited.replaceAll((name, rules) -> rules.withPolicy(policy));
+    return new CertificateUsers(Map.copyOf(limited), others.withPolicy(policy));
   }
 
   private User.Rules rules(String name) {

@@ -23,6 +23,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.internal.HostPort;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.SubscriptionSettings;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.journal.CheckPolicy;
 import io.blipmq.journal.JournalConfig;
@@ -428,6 +429,31 @@ final class ConfigKeys {
           KeyType.groups(),
           List.of("*"),
           "The groups that they may use.");
+  static final ConfigKey<Integer> AUTH_CERTIFICATE_MESSAGES =
+      key(
+          AUTH_CERTIFICATE + "." + LoginPolicy.MESSAGES,
+          integer(0, LoginPolicy.MAX),
+          0,
+          "The [limit](#limits) on the messages that each certificate publishes a second; 0 for"
+              + " none.");
+  static final ConfigKey<Integer> AUTH_CERTIFICATE_BYTES =
+      key(
+          AUTH_CERTIFICATE + "." + LoginPolicy.BYTES,
+          integer(0, LoginPolicy.MAX),
+          0,
+          "The limit on the bytes that it publishes a second; 0 for none.");
+  static final ConfigKey<Integer> AUTH_CERTIFICATE_CONNECTIONS =
+      key(
+          AUTH_CERTIFICATE + "." + LoginPolicy.CONNECTIONS,
+          integer(0, LoginPolicy.MAX),
+          0,
+          "The limit on its connections; 0 for none.");
+  static final ConfigKey<Boolean> AUTH_CERTIFICATE_SENDER =
+      key(
+          AUTH_CERTIFICATE + "." + LoginPolicy.SENDER,
+          KeyType.truth(),
+          false,
+          "Whether its messages name it as their [sender](#the-sender).");
   static final ConfigKey<String> AUTH_TOKEN_SECRET =
       key(
           "auth.token_secret",

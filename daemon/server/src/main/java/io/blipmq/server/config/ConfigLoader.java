@@ -11,6 +11,7 @@ import io.blipmq.gateway.CipherSuites;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.TlsConfig;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.gateway.connection.config.AllowedHosts;
 import io.blipmq.gateway.connection.config.HttpConfig;
@@ -493,7 +494,12 @@ final class ConfigLoader {
                     .withGroups(
                         get(ConfigKeys.AUTH_CERTIFICATE_GROUPS).stream()
                             .map(GroupRule::new)
-                            .toList())));
+                            .toList())),
+        new LoginPolicy(
+            get(ConfigKeys.AUTH_CERTIFICATE_MESSAGES),
+            get(ConfigKeys.AUTH_CERTIFICATE_BYTES),
+            get(ConfigKeys.AUTH_CERTIFICATE_CONNECTIONS),
+            get(ConfigKeys.AUTH_CERTIFICATE_SENDER)));
   }
 
   private boolean hasCertificateLogins() {

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.TlsOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Units;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -231,6 +232,15 @@ final class EntryFields {
       }
     }
     return patterns;
+  }
+
+  /** Reads the limits of a login, and whether its messages name it. */
+  LoginPolicy policy() {
+    return new LoginPolicy(
+        integer(LoginPolicy.MESSAGES, 0, LoginPolicy.MAX, 0),
+        integer(LoginPolicy.BYTES, 0, LoginPolicy.MAX, 0),
+        integer(LoginPolicy.CONNECTIONS, 0, LoginPolicy.MAX, 0),
+        truth(LoginPolicy.SENDER));
   }
 
   TlsOptions tls() {

@@ -1,6 +1,7 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -20,7 +21,8 @@ public record JwtEntry(
     List<ClaimTemplate> subscribe,
     List<ClaimTemplate> groups,
     boolean watch,
-    boolean manage) {
+    boolean manage,
+    LoginPolicy policy) {
   static final String EXPECTED =
       "[[auth.jwt]] tables with issuer, audience, require, publish, subscribe and groups, or a list"
           + " of strings like"
@@ -48,7 +50,8 @@ public record JwtEntry(
         templates(fields, "subscribe", ClaimTemplate::ofTopics),
         templates(fields, "groups", ClaimTemplate::ofGroups),
         fields.truth("watch"),
-        fields.truth("manage"));
+        fields.truth("manage"),
+        fields.policy());
   }
 
   /** Collects required claims. TOML makes nested tables of a name with dots and without quotes. */
@@ -95,6 +98,7 @@ public record JwtEntry(
   /** Returns what must be the same on all nodes of a cluster. The paths of files may differ. */
   public String rules() {
     return List.of(issuer.name(), audience, require, publish, subscribe, groups, watch, manage)
+        + policy.suffix()
         + issuer.subjectClaim().orElse("")
         + issuer.secrets().stream()
             .map(secret -> ApiKeys.Digest.of(secret.text()).toString())

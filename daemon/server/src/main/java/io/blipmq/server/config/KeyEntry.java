@@ -37,7 +37,8 @@ record KeyEntry(String key, Principal principal) {
         Permissions.of(
                 fields.patterns("publish"), fields.patterns("subscribe"), fields.truth("manage"))
             .withGroups(fields.groups(GroupPattern::of))
-            .withWatch(fields.truth("watch"));
+            .withWatch(fields.truth("watch"))
+            .withPolicy(fields.policy());
     return new KeyEntry(key, new Principal(name, permissions));
   }
 

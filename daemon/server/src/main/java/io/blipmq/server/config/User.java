@@ -2,6 +2,7 @@ package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import java.util.ArrayList;
@@ -24,16 +25,19 @@ public record User(String name, PasswordHash hash, Rules rules) {
     private final List<AccessRule> rules;
     private final boolean accessList;
     private final List<GroupRule> groups;
+    private final LoginPolicy policy;
 
     /**
      * Subscriptions follow mosquitto's rules if {@code accessList}, and otherwise those of API
      * keys.
      */
     Rules(List<AccessRule> rules, boolean accessList) {
-      this(rules, accessList, List.of(GroupRule.ANY));
+      this(rules, accessList, List.of(GroupRule.ANY), LoginPolicy.NONE);
     }
 
-    private Rules(List<AccessRule> rules, boolean accessList, List<GroupRule> groups) {
+    private Rules(
+        List<AccessRule> rules, boolean accessList, List<GroupRule> groups, LoginPolicy policy) {
+      this.policy = policy;
       this.rules = List.copyOf(rules);
       this.groups = List.copyOf(groups);
       this.accessList = accessList;
@@ -49,7 +53,12 @@ public record User(String name, PasswordHash hash, Rules rules) {
 
     /** Returns a copy that permits only these groups. */
     Rules withGroups(List<GroupRule> permitted) {
-      return new Rules(rules, accessList, permitted);
+      return new Rules(rules, accessList, permitted, policy);
+    }
+
+    /** Returns a copy with these limits. */
+    Rules withPolicy(LoginPolicy other) {
+      return new Rules(rules, accessList, groups, other);
     }
 
     /** The permissions of one client; an empty name matches nothing. */
@@ -67,6 +76,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
                   patterns(AccessRule.Kind.WRITE, user, clientId),
                   patterns(AccessRule.Kind.READ, user, clientId),
                   false)
+              .withPolicy(policy)
               .withGroups(
                   groups.stream().flatMap(one -> one.resolve(user, clientId).stream()).toList());
       return accessList
@@ -86,6 +96,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
       return other instanceof Rules that
           && rules.equals(that.rules)
           && groups.equals(that.groups)
+          && policy.equals(that.policy)
           && accessList == that.accessList;
     }
 
@@ -96,7 +107,7 @@ public record User(String name, PasswordHash hash, Rules rules) {
 
     @Override
     public String toString() {
-      return rules + (groups.contains(GroupRule.ANY) ? "" : " " + groups);
+      return rules + (groups.contains(GroupRule.ANY) ? "" : " " + groups) + policy.suffix();
     }
   }
 
@@ -113,7 +124,8 @@ public record User(String name, PasswordHash hash, Rules rules) {
     }
     Rules rules =
         Rules.of(fields.patterns("publish"), fields.patterns("subscribe"))
-            .withGroups(fields.groups(GroupRule::new));
+            .withGroups(fields.groups(GroupRule::new))
+            .withPolicy(fields.policy());
     // Also accept the whole line that blipmq passwd prints.
     String hash = fields.requiredText("password_hash");
     String own = hash.startsWith(name + ":") ? hash.substring(name.length() + 1) : hash;

@@ -1,6 +1,7 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,17 +73,19 @@ public record UserList(
    * Where users come from.
    *
    * @param certificateLogins whether a listener takes certificates as logins
-   * @param certificateRules the table {@code [auth.certificate]}, if it is set
+   * @param certificateRules the table {@code [auth.certificate]}, if it has permissions
+   * @param certificatePolicy its limits, which also apply with an ACL file
    */
   public record Sources(
       List<User> entries,
       Optional<Path> passwordFile,
       Optional<Path> aclFile,
       boolean certificateLogins,
-      Optional<User.Rules> certificateRules) {
+      Optional<User.Rules> certificateRules,
+      LoginPolicy certificatePolicy) {
     /** Creates the sources of a broker without certificate logins. */
     public Sources(List<User> entries, Optional<Path> passwordFile, Optional<Path> aclFile) {
-      this(entries, passwordFile, aclFile, false, Optional.empty());
+      this(entries, passwordFile, aclFile, false, Optional.empty(), LoginPolicy.NONE);
     }
 
     /**
@@ -131,7 +134,7 @@ public record UserList(
           this,
           Map.copyOf(users),
           acl.map(AclFile::ofAnonymous),
-          certificates,
+          certificates.map(all -> all.withPolicy(certificatePolicy)),
           acl.map(AclFile::warnings).orElse(List.of()));
     }
 

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.nimbusds.jose.jwk.JWKSet;
 import io.blipmq.api.BlipException;
+import io.blipmq.gateway.connection.auth.ClaimSummary;
 import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -187,7 +188,9 @@ public final class JwtVerifier implements JwtLogins, AutoCloseable {
     Permissions granted = claims.permissions(matching);
     List<String> unusable = claims.unusable(matching);
     String name = prefix(issuer) + claims.subject(issuer.config().subjectClaim());
-    var principal = new Principal(name, granted, true, true, expiresMillis, unusable);
+    var principal =
+        new Principal(
+            name, granted, true, true, expiresMillis, new ClaimSummary(unusable, claims.pairs()));
     if (!unusable.isEmpty() && Permissions.NONE.covers(granted)) {
       throw refused("the token has no permissions" + principal.claimsHint());
     }

@@ -2,6 +2,7 @@ package io.blipmq.server.jwt;
 
 import static io.blipmq.server.jwt.SignedToken.refused;
 
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.server.config.ClaimTemplate;
 import io.blipmq.server.config.JwtEntry;
@@ -14,6 +15,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The claims of a verified token, and the permissions that they give.
@@ -30,10 +32,7 @@ record TokenClaims(Map<String, Object> json) {
 
   /** Returns whether a claim has the value, or is a list that has it. */
   boolean has(JwtEntry.Claim wanted) {
-    return values(wanted.path()).stream()
-        .flatMap(one ->
-            WORD_LISTS.contains(wanted.path()) ? Arrays.stream(one.split(" ")) : Stream.of(one))
-        .anyMatch(wanted.value()::equals);
+    return words(wanted.path(), values(wanted.path()).stream()).anyMatch(wanted.value()::equals);
   }
 
   /** Returns all that the tables grant to a token with these claims. */
@@ -42,6 +41,8 @@ record TokenClaims(Map<String, Object> json) {
             filled(tables, JwtEntry::publish, one -> one.topics(this::values)),
             filled(tables, JwtEntry::subscribe, one -> one.topics(this::values)),
             tables.stream().anyMatch(JwtEntry::manage))
+        .withPolicy(
+            tables.stream().map(JwtEntry::policy).reduce(LoginPolicy.NONE, LoginPolicy::merge))
         .withWatch(tables.stream().anyMatch(JwtEntry::watch))
         .withGroups(filled(tables, JwtEntry::groups, one -> one.groups(this::values)));
   }
@@ -54,6 +55,32 @@ record TokenClaims(Map<String, Object> json) {
         .flatMap(template -> template.unusable(this::values))
         .distinct()
         .toList();
+  }
+
+  /** Returns every value that {@link #has} could find, as {@code PATH=VALUE}. */
+  List<String> pairs() {
+    return pairs("", json).toList();
+  }
+
+  private static Stream<String> pairs(String prefix, Map<?, ?> object) {
+    return object.entrySet().stream()
+        .flatMap(claim -> {
+          String path = prefix + claim.getKey();
+          return claim.getValue() instanceof Map<?, ?> inner
+              ? pairs(path + ".", inner)
+              : words(path, texts(claim.getValue())).map(value -> path + "=" + value);
+        });
+  }
+
+  private static Stream<String> words(String path, Stream<String> values) {
+    return WORD_LISTS.contains(path)
+        ? values.flatMap(one -> Arrays.stream(one.split(" ")))
+        : values;
+  }
+
+  private static Stream<String> texts(@Nullable Object claim) {
+    return (claim instanceof List<?> list ? list.stream() : Stream.ofNullable(claim))
+        .flatMap(one -> Optional.ofNullable(one).flatMap(TokenClaims::text).stream());
   }
 
   private static <T> List<T> filled(
@@ -95,10 +122,7 @@ record TokenClaims(Map<String, Object> json) {
 
   /** Returns a claim's value, or the values of a list. */
   private List<String> values(String path) {
-    return find(path).stream()
-        .flatMap(found -> found instanceof List<?> list ? list.stream() : Stream.of(found))
-        .flatMap(one -> Optional.ofNullable(one).flatMap(TokenClaims::text).stream())
-        .toList();
+    return find(path).stream().flatMap(TokenClaims::texts).toList();
   }
 
   private static Optional<String> text(Object value) {

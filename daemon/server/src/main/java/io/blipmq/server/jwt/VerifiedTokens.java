@@ -79,7 +79,11 @@ final class VerifiedTokens {
         (long) principal.name().length()
             + principal.permissions().toString().length()
             + principal.claimsHint().length();
-    long size = ENTRY_BYTES + token.start.length + BYTES_PER_CHAR * chars;
+    long size =
+        ENTRY_BYTES
+            + token.start.length
+            + BYTES_PER_CHAR * chars
+            + (long) Long.BYTES * principal.claims().size();
     synchronized (this) {
       if (bytes + size > MAX_BYTES) {
         entries.clear();

@@ -48,6 +48,7 @@ public final class NameGuard {
       stats.countAuthenticationFailure();
       throw new BlipException.Unauthenticated("invalid API key");
     }
+    keys.bans().check(owner.get());
     new Access(owner.get(), stats).watch();
     return true;
   }

@@ -3,6 +3,7 @@ package io.blipmq.server.operations;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.gateway.connection.auth.GroupPattern;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
@@ -15,8 +16,11 @@ import tools.jackson.core.JsonToken;
 final class KeyDraft {
   private static final int MAX_PATTERNS = 100;
 
-  /** The version of a stored key that has {@code groups}. Other keys are stored without one. */
-  private static final String VERSION = "2";
+  /** The version of a stored key that has {@code groups}. A plain key is stored without one. */
+  private static final String WITH_GROUPS = "2";
+
+  /** The version of a stored key that has a {@link LoginPolicy}, with or without groups. */
+  private static final String WITH_POLICY = "3";
 
   String name = "";
 
@@ -28,6 +32,10 @@ final class KeyDraft {
   private List<String> groups = List.of("*");
   private boolean manage;
   private boolean watch;
+  private int messagesPerSecond;
+  private int bytesPerSecond;
+  private int connections;
+  private boolean addsSender;
 
   private KeyDraft() {}
 
@@ -53,7 +61,7 @@ final class KeyDraft {
             return true;
           }
           return member.equals("version")
-              ? Json.string(member, json).equals(VERSION)
+              ? List.of(WITH_GROUPS, WITH_POLICY).contains(Json.string(member, json))
               : draft.member(member, json);
         });
     return draft;
@@ -62,6 +70,7 @@ final class KeyDraft {
   Permissions permissions() {
     return Permissions.of(publish, subscribe, manage)
         .withWatch(watch)
+        .withPolicy(new LoginPolicy(messagesPerSecond, bytesPerSecond, connections, addsSender))
         .withGroups(groups.stream().map(GroupPattern::of).toList());
   }
 
@@ -73,11 +82,25 @@ final class KeyDraft {
       case "groups" -> groups = patterns(member, json);
       case "manage" -> manage = truth(member, json);
       case "watch" -> watch = truth(member, json);
+      case LoginPolicy.MESSAGES -> messagesPerSecond = limit(member, json);
+      case LoginPolicy.BYTES -> bytesPerSecond = limit(member, json);
+      case LoginPolicy.CONNECTIONS -> connections = limit(member, json);
+      case LoginPolicy.SENDER -> addsSender = truth(member, json);
       default -> {
         return false;
       }
     }
     return true;
+  }
+
+  private static int limit(String member, JsonParser json) {
+    if (json.currentToken() != JsonToken.VALUE_NUMBER_INT
+        || json.getNumberType() != JsonParser.NumberType.INT
+        || json.getIntValue() < 0) {
+      throw new BlipException.InvalidRequest(
+          member + " must be an integer from 1 to " + LoginPolicy.MAX + ", or 0 for no limit");
+    }
+    return json.getIntValue();
   }
 
   private static boolean truth(String member, JsonParser json) {
@@ -114,13 +137,28 @@ final class KeyDraft {
 
   /** Writes the permissions that the stored form of a key has in its JSON. */
   static JsonWriter writeStored(JsonWriter json, Permissions permissions) {
-    if (permissions.limitsGroups()) {
-      json.name("version").value(VERSION);
+    if (!permissions.policy().equals(LoginPolicy.NONE)) {
+      json.name("version").value(WITH_POLICY);
+    } else if (permissions.limitsGroups()) {
+      json.name("version").value(WITH_GROUPS);
     }
     return writeShared(json, permissions);
   }
 
+  private static void writeLimit(JsonWriter json, String member, long limit) {
+    if (limit != 0) {
+      json.name(member).value(limit);
+    }
+  }
+
   private static JsonWriter writeShared(JsonWriter json, Permissions permissions) {
+    LoginPolicy policy = permissions.policy();
+    writeLimit(json, LoginPolicy.MESSAGES, policy.messagesPerSecond());
+    writeLimit(json, LoginPolicy.BYTES, policy.bytesPerSecond());
+    writeLimit(json, LoginPolicy.CONNECTIONS, policy.connections());
+    if (policy.addsSender()) {
+      json.name(LoginPolicy.SENDER).value(true);
+    }
     if (permissions.limitsGroups()) {
       json.name("groups").beginArray();
       permissions.groups().forEach(pattern -> json.value(pattern.text()));

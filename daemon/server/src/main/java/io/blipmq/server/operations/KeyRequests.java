@@ -10,6 +10,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.admin.ClientAdministration;
 import io.blipmq.gateway.connection.RemoteCaller;
+import io.blipmq.gateway.connection.auth.LoginPolicy;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Exchange;
@@ -87,6 +88,9 @@ record KeyRequests(Keys keys) {
     AuditEvent event =
         new AuditEvent("key.added", draft.name, Map.of("permits", wanted.toString()));
     ClientAdministration admin = admin(exchange);
+    if (!wanted.policy().equals(LoginPolicy.NONE)) {
+      admin.requireClusterLevel("a key's limits and add_sender");
+    }
     exchange.answerSlowly(() -> {
       StringBuilder key = new StringBuilder();
       admin.change(

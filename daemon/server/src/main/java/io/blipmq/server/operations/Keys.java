@@ -12,6 +12,7 @@ import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.memory.StateBudget;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.BannedLogins;
 import io.blipmq.gateway.connection.auth.GroupPattern;
 import io.blipmq.gateway.connection.auth.JwtLogins;
 import io.blipmq.gateway.connection.auth.Permissions;
@@ -22,6 +23,7 @@ import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
 import io.blipmq.wire.JsonWriter;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -56,6 +58,7 @@ public final class Keys implements Authenticator {
   private final ApiKeys configured;
   private final Users users;
   private final JwtLogins jwts;
+  private final BannedLogins bans = new BannedLogins(InstantSource.system());
   private final SecureRandom random = new SecureRandom();
   private final Map<ApiKeys.Digest, Principal> added = new ConcurrentHashMap<>();
   private final Map<String, ApiKeys.Digest> digests = new ConcurrentHashMap<>();
@@ -160,6 +163,11 @@ public final class Keys implements Authenticator {
   }
 
   @Override
+  public BannedLogins bans() {
+    return bans;
+  }
+
+  @Override
   public JwtLogins jwts() {
     return jwts;
   }
@@ -200,6 +208,12 @@ public final class Keys implements Authenticator {
 
   public int count() {
     return configured.count() + added.size();
+  }
+
+  /** Returns the keys that may manage the broker. */
+  Stream<Principal> administrators() {
+    return Stream.concat(configured.all().stream(), added.values().stream())
+        .filter(key -> key.permissions().mayManage());
   }
 
   /** Returns whether a key belongs to the configuration, and so cannot be changed at run time. */

@@ -48,6 +48,7 @@ final class ConfigKeysTest {
           Map.entry("auth.certificate.publish", "[\"fleet/a\"]"),
           Map.entry("auth.certificate.subscribe", "[\"fleet/a\"]"),
           Map.entry("auth.certificate.groups", "[\"fleet-*\"]"),
+          Map.entry("auth.certificate.add_sender", "true"),
           Map.entry("auth.token_secret", "\"exactly-thirty-two-bytes-of-text\""),
           Map.entry("auth.acl_file", "\"src/test/resources/only-a-comment.txt\""),
           Map.entry("mqtt.queue_qos0_messages", "true"),

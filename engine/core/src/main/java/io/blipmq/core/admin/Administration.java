@@ -2,6 +2,7 @@ package io.blipmq.core.admin;
 
 import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
+import io.blipmq.api.Bans;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Cancellation;
@@ -349,6 +350,11 @@ public final class Administration
     return page.stream()
         .map(one -> Map.entry(one.getKey(), backlog.valueBefore(one.getKey())))
         .toList();
+  }
+
+  @Override
+  public Bans bans() {
+    return new BanAdministration(registry, caller);
   }
 
   /** Returns the operations on retained messages, sessions, connections and keys. */

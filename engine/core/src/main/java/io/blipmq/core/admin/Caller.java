@@ -17,6 +17,11 @@ public interface Caller {
   /** Throws {@link BlipException.NotPermitted} unless the caller may manage topics and groups. */
   void checkManage();
 
+  /** Returns whether a {@linkplain io.blipmq.api.Ban#login ban of this login} covers the caller. */
+  default boolean isKnownAs(String login) {
+    return name().equals(login);
+  }
+
   /** Throws unless the caller may see the broker's figures. */
   void checkWatch();
 

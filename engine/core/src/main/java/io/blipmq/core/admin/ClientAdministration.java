@@ -6,6 +6,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.core.registry.ClusterLevel;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.topic.table.BanList;
 import io.blipmq.core.topic.table.RetainedStore;
 import java.time.Instant;
 import java.util.Map;
@@ -48,6 +49,12 @@ public final class ClientAdministration {
       new PendingChange(recorded, caller, Optional.of(event)).finish();
     }
     return changed;
+  }
+
+  /** Sets the part of the server that applies the bans, and reports every stored ban to it. */
+  public void enforceBans(BanList.Enforcer enforcer) {
+    caller.checkManage();
+    registry.tables().bans().enforceWith(enforcer);
   }
 
   /** Throws as {@link ClusterLevel#require} does, while an older node could become the leader. */

@@ -1,6 +1,7 @@
 package io.blipmq.core.admin;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
 import io.blipmq.api.Schedules;
@@ -36,6 +37,11 @@ record ScheduleAdministration(Registry registry, Scheduler scheduler, Caller cal
     LogThread.checkMayWait();
     registry.refuseIfClosed();
     registry.checkPublish(schedule.topic(), schedule.message());
+    if (schedule.message().headers().toMap().keySet().stream()
+        .anyMatch(Message.SENDER::equalsIgnoreCase)) {
+      throw new BlipException.InvalidRequest(
+          "only the broker sets the header " + Message.SENDER + "; remove it from the schedule");
+    }
     Map<String, ?> detail =
         Map.of("topic", schedule.topic(), "cron", schedule.cron(), "zone", schedule.zone().getId());
     return audited(

@@ -25,11 +25,16 @@ public final class Element {
     return lease.message();
   }
 
-  /** Returns the message without what would delay it again or make it a duplicate. */
+  /** Returns the message without its sender, and what would delay it or make it a duplicate. */
   Message copy() {
     return Message.builder(message().payload())
         .key(message().keyOrNull())
-        .headers(message().headers().without(Message.DEDUP_ID).without(Message.DELIVER_AT))
+        .headers(
+            message()
+                .headers()
+                .without(Message.DEDUP_ID)
+                .without(Message.DELIVER_AT)
+                .without(Message.SENDER))
         .build();
   }
 

@@ -73,6 +73,11 @@ public interface Authenticator {
     return JwtLogins.NONE;
   }
 
+  /** Returns the logins that are refused although their credentials are valid. */
+  default BannedLogins bans() {
+    return BannedLogins.NONE;
+  }
+
   /** Whether a login that is neither a key nor a user is treated as anonymous. */
   default boolean ignoresUnknownLogins() {
     return false;
@@ -87,7 +92,7 @@ public interface Authenticator {
 
   /** Returns the login of a connection whose verified certificate has this name. */
   default Authenticator certified(String name) {
-    return new CertifiedAuthenticator(users(), name);
+    return new CertifiedAuthenticator(users(), bans(), name);
   }
 
   /** Returns a copy with these users. */

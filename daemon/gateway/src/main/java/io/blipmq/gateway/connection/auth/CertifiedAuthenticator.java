@@ -8,7 +8,8 @@ import java.util.Optional;
  *
  * @param name the name in the certificate
  */
-record CertifiedAuthenticator(Users users, String name) implements Authenticator {
+record CertifiedAuthenticator(Users users, BannedLogins bans, String name)
+    implements Authenticator {
   @Override
   public boolean required() {
     return false;

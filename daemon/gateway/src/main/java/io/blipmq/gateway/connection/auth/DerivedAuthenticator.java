@@ -42,6 +42,11 @@ record DerivedAuthenticator(
   }
 
   @Override
+  public BannedLogins bans() {
+    return keys.bans();
+  }
+
+  @Override
   public JwtLogins jwts() {
     return keys.jwts();
   }

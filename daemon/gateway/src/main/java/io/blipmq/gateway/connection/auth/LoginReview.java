@@ -18,4 +18,24 @@ public interface LoginReview {
     return (held, clientId) ->
         held.name().equals(name) ? Optional.empty() : Optional.of(held.permissions());
   }
+
+  /** Whether the logins that this review ends are banned, rather than revoked. */
+  default boolean isBan() {
+    return false;
+  }
+
+  /** Returns the review that ends the logins that a ban covers. */
+  static LoginReview banning(String login) {
+    return new LoginReview() {
+      @Override
+      public Optional<Permissions> permissions(Principal held, String clientId) {
+        return held.isKnownAs(login) ? Optional.empty() : Optional.of(held.permissions());
+      }
+
+      @Override
+      public boolean isBan() {
+        return true;
+      }
+    };
+  }
 }

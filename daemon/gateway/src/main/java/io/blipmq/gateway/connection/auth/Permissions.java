@@ -33,6 +33,7 @@ public final class Permissions {
   private final List<String> denied;
   private final boolean filtered;
   private final List<GroupPattern> groups;
+  private final LoginPolicy policy;
 
   /** The patterns of the topics that may be read whole. */
   private final List<String> whole;
@@ -40,7 +41,15 @@ public final class Permissions {
   private final boolean namesInbox;
 
   private Permissions(List<String> publish, List<String> subscribe, boolean manage) {
-    this(publish, subscribe, manage, false, List.of(), false, List.of(GroupPattern.ANY));
+    this(
+        publish,
+        subscribe,
+        manage,
+        false,
+        List.of(),
+        false,
+        List.of(GroupPattern.ANY),
+        LoginPolicy.NONE);
   }
 
   private Permissions(List<String> whole) {
@@ -51,6 +60,7 @@ public final class Permissions {
     this.denied = List.of();
     this.filtered = false;
     this.groups = List.of(GroupPattern.ANY);
+    this.policy = LoginPolicy.NONE;
     this.namesInbox = false;
     this.whole = this.subscribe;
   }
@@ -63,7 +73,8 @@ public final class Permissions {
       boolean watch,
       List<String> denied,
       boolean filtered,
-      List<GroupPattern> groups) {
+      List<GroupPattern> groups,
+      LoginPolicy policy) {
     this.publish = List.copyOf(publish);
     this.subscribe = List.copyOf(subscribe);
     this.manage = manage;
@@ -71,6 +82,7 @@ public final class Permissions {
     this.denied = List.copyOf(denied);
     this.filtered = filtered;
     this.groups = List.copyOf(groups);
+    this.policy = policy;
     this.namesInbox = subscribe.contains(PrivateReplies.INBOX);
     this.whole =
         namesInbox
@@ -101,12 +113,21 @@ public final class Permissions {
 
   /** Returns a copy with or without the permission to see all statistics. */
   public Permissions withWatch(boolean permitted) {
-    return new Permissions(publish, subscribe, manage, permitted, denied, filtered, groups);
+    return new Permissions(publish, subscribe, manage, permitted, denied, filtered, groups, policy);
   }
 
   /** Returns a copy that may use only the matching groups, instead of all. */
   public Permissions withGroups(List<GroupPattern> permitted) {
-    return new Permissions(publish, subscribe, manage, watch, denied, filtered, permitted);
+    return new Permissions(publish, subscribe, manage, watch, denied, filtered, permitted, policy);
+  }
+
+  /** Returns a copy with these limits. They play no part in comparisons of permissions. */
+  public Permissions withPolicy(LoginPolicy other) {
+    return new Permissions(publish, subscribe, manage, watch, denied, filtered, groups, other);
+  }
+
+  public LoginPolicy policy() {
+    return policy;
   }
 
   /**
@@ -115,7 +136,7 @@ public final class Permissions {
    */
   public Permissions asAccessList(List<String> deniedPatterns) {
     deniedPatterns.forEach(TopicName::checkPattern);
-    return new Permissions(publish, subscribe, manage, watch, deniedPatterns, true, groups);
+    return new Permissions(publish, subscribe, manage, watch, deniedPatterns, true, groups, policy);
   }
 
   /** Whether messages may be published to a topic. */
@@ -305,6 +326,7 @@ public final class Permissions {
             + manage
             + (watch ? ", watch" : "")
             + (limitsGroups() ? ", groups " + groups : "")
-            + (denied.isEmpty() ? "" : ", deny " + denied);
+            + (denied.isEmpty() ? "" : ", deny " + denied)
+            + policy.suffix();
   }
 }

@@ -1,6 +1,6 @@
 package io.blipmq.gateway.connection.auth;
 
-import java.util.List;
+import io.blipmq.api.Ban;
 
 /**
  * The identity and permissions of a client.
@@ -9,7 +9,7 @@ import java.util.List;
  * @param changes whether it may change anything at all
  * @param payloads whether it sees the payloads of messages that others have published
  * @param expiresMillis when its browser token or JWT expires, since 1970; 0 without one
- * @param unusableClaims the claims that patterns name, and that its JWT lacks or cannot use
+ * @param claims what is kept of its JWT's claims
  */
 public record Principal(
     String name,
@@ -17,7 +17,7 @@ public record Principal(
     boolean changes,
     boolean payloads,
     long expiresMillis,
-    List<String> unusableClaims) {
+    ClaimSummary claims) {
   /** Any client of a server that requires no key and permits everything. */
   public static final Principal ANYONE = new Principal("anyone", Permissions.ALL);
 
@@ -34,15 +34,24 @@ public record Principal(
 
   public Principal(
       String name, Permissions permissions, boolean changes, boolean payloads, long expiresMillis) {
-    this(name, permissions, changes, payloads, expiresMillis, List.of());
+    this(name, permissions, changes, payloads, expiresMillis, ClaimSummary.NONE);
   }
 
   /** Returns the end of a refusal's text, which names the unusable claims; empty without any. */
   public String claimsHint() {
-    return unusableClaims.isEmpty()
+    return claims.unusable().isEmpty()
         ? ""
         : "; claims that [[auth.jwt]] uses are missing or unusable: "
-            + String.join(", ", unusableClaims);
+            + String.join(", ", claims.unusable());
+  }
+
+  /** Whether a {@linkplain Ban#login ban of this login} covers the client. */
+  public boolean isKnownAs(String login) {
+    if (claims.size() == 0 || !login.startsWith(Ban.CLAIM_PREFIX)) {
+      return name.equals(login);
+    }
+    long digest = ClaimSummary.digest(login);
+    return claims.digests().anyMatch(own -> own == digest);
   }
 
   /**
@@ -93,7 +102,7 @@ public record Principal(
 
   /** Returns a copy with other permissions. */
   public Principal with(Permissions other) {
-    return new Principal(name, other, changes, payloads, expiresMillis, unusableClaims);
+    return new Principal(name, other, changes, payloads, expiresMillis, claims);
   }
 
   /** The name of the first unnamed key. Unnamed keys may do everything. */

@@ -5,6 +5,8 @@
  *   key, or name and password ──▶ Authenticator, Users ──▶ Principal ──▶ Permissions
  *   an identity provider's token ──▶ JwtLogins ──▶ Principal
  *   a change of keys, users or rules ──▶ LoginReview ──▶ the logins that end, or gain permissions
+ *   Principal ──▶ BannedLogins ──▶ a refusal
+ *   Permissions ──▶ LoginPolicy ──▶ the limits of a login, and its name in its messages
  * </pre>
  */
 @NullMarked

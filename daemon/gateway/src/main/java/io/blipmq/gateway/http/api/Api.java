@@ -70,6 +70,7 @@ public final class Api {
             get(ROOT + "/history", watching(HistoryRequests::show)),
             get(ROOT + "/sessions", watching(sessions::list)),
             without(HttpMethod.DELETE, ROOT + "/sessions/{client}", managing(sessions::end)),
+            get(ROOT + "/bans", watching(BanRequests::list)),
             get(ROOT + "/retained", watching(RetainedRequests::list)),
             without(HttpMethod.DELETE, ROOT + "/retained", managing(RetainedRequests::clear)),
             without(

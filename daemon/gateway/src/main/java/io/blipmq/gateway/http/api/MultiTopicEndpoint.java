@@ -55,6 +55,7 @@ final class MultiTopicEndpoint implements Endpoint {
           "a batch for many topics never waits for space; omit " + PublishEndpoint.DEADLINE);
     }
     exchange.services().refuseIfGoingDown();
+    exchange.access().checkRate();
     new Batch(exchange).publish(LineBatch.lines(request.body(), MAX_LINES));
   }
 

@@ -154,7 +154,8 @@ abstract class Bridge extends ChannelDuplexHandler {
     WebSocketCloseStatus normal = WebSocketCloseStatus.NORMAL_CLOSURE;
     return ClientConnection.of(ctx.channel())
         .closingCause()
-        .filter(cause -> cause == Cause.TOKEN_EXPIRED || cause == Cause.KEY_REVOKED)
+        .filter(cause ->
+            cause == Cause.TOKEN_EXPIRED || cause == Cause.KEY_REVOKED || cause == Cause.BANNED)
         .map(cause -> new WebSocketCloseStatus(normal.code(), cause.code()))
         .orElse(normal);
   }

@@ -16,6 +16,7 @@ public final class ReasonCode {
   public static final int NOT_AUTHORIZED = 0x87;
   public static final int SERVER_UNAVAILABLE = 0x88;
   public static final int SERVER_BUSY = 0x89;
+  public static final int BANNED = 0x8A;
   public static final int SERVER_SHUTTING_DOWN = 0x8B;
   public static final int BAD_AUTHENTICATION_METHOD = 0x8C;
   public static final int KEEP_ALIVE_TIMEOUT = 0x8D;
@@ -56,7 +57,7 @@ public final class ReasonCode {
       case UNSUPPORTED_PROTOCOL_VERSION -> OLD_UNACCEPTABLE_VERSION;
       case CLIENT_IDENTIFIER_NOT_VALID -> OLD_IDENTIFIER_REJECTED;
       case BAD_USER_NAME_OR_PASSWORD -> OLD_BAD_USER_NAME_OR_PASSWORD;
-      case NOT_AUTHORIZED -> OLD_NOT_AUTHORIZED;
+      case NOT_AUTHORIZED, BANNED -> OLD_NOT_AUTHORIZED;
       default -> OLD_SERVER_UNAVAILABLE;
     };
   }

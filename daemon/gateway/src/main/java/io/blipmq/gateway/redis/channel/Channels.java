@@ -110,7 +110,8 @@ public final class Channels {
     String channel = name(args, 1);
     BrokerTopic topic = client.published(KEY);
     var builder = Message.builder(args.bytes(2)).qos(QoS.AT_MOST_ONCE).key(Key.text(args.bytes(1)));
-    Message message = (shard ? builder.header(SHARD_HEADER, "1") : builder).build();
+    Message message =
+        client.access().sent((shard ? builder.header(SHARD_HEADER, "1") : builder).build());
     return locked(() -> {
       Reply receivers = Reply.integer(forEachReceiver(channel, shard, (subscriber, pattern) -> {}));
       Reply reply =

@@ -42,6 +42,7 @@ final class Fields {
   private static final String RESP = "resp";
   private static final Headers JSON_HEADERS = Headers.empty().with(FORMAT_HEADER, JSON);
   private static final Headers RESP_HEADERS = Headers.empty().with(FORMAT_HEADER, RESP);
+  private static final byte[] SENDER = Message.SENDER.getBytes(UTF_8);
   private static final byte[] PAYLOAD = "payload".getBytes(US_ASCII);
   private static final byte[] OPEN = "{\"".getBytes(US_ASCII);
   private static final byte[] COLON = "\":\"".getBytes(US_ASCII);
@@ -134,7 +135,9 @@ final class Fields {
           case RESP -> fromResp(message.buffer());
           default -> null;
         };
+    fields = fields == null ? null : withoutSender(fields);
     String name = headers.getOrNull(NAME_HEADER);
+    name = Message.SENDER.equals(name) ? null : name;
     headers = headers.without(fields == null ? NAME_HEADER : FORMAT_HEADER);
     String key = message.keyOrNull();
     out.array((fields == null ? 2 : fields.size()) + (key == null ? 0 : 2) + 2 * headers.size());
@@ -149,6 +152,16 @@ final class Fields {
     for (int i = 0; i < headers.size(); i++) {
       out.bulk(headers.name(i)).bulk(headers.value(i));
     }
+  }
+
+  /** Leaves out the fields that would pass for the header that only the broker sets. */
+  private static List<byte[]> withoutSender(List<byte[]> fields) {
+    for (int i = fields.size() - 2; i >= 0; i -= 2) {
+      if (Arrays.equals(fields.get(i), SENDER)) {
+        fields.subList(i, i + 2).clear();
+      }
+    }
+    return fields;
   }
 
   /** Decodes a JSON object of strings; returns null for any other payload. */

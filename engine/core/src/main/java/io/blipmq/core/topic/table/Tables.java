@@ -20,11 +20,18 @@ public final class Tables {
   private final EngineServices services;
   private final Map<String, Table> tables = new ConcurrentHashMap<>();
   private final RetainedStore retained;
+  private final BanList bans;
 
   /** Creates the tables of a broker, all empty. */
   public Tables(EngineServices services) {
     this.services = services;
     this.retained = new RetainedStore(table(RETAINED), services.clock());
+    this.bans = new BanList(table(BanList.TABLE));
+  }
+
+  /** Returns the list that writes to the table {@link BanList#TABLE}. */
+  public BanList bans() {
+    return bans;
   }
 
   /** Returns the store that writes to the table {@link #RETAINED}. */
