@@ -11,7 +11,9 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -27,6 +29,8 @@ public final class MemoryLog implements MessageLog {
   private record Waiting(LogRecord record, AppendListener listener) {}
 
   private final List<LogRecord> stored;
+  private final Map<Integer, List<LogRecord>> messagesByTopic = new HashMap<>();
+  private int indexedRecords;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private volatile boolean automatic = true;
   private volatile @Nullable BlipException failure;
@@ -160,7 +164,7 @@ public final class MemoryLog implements MessageLog {
     List<Long> arrivals = new ArrayList<>();
     List<Long> lost = List.of();
     long bytes = 0;
-    for (LogRecord record : records()) {
+    for (LogRecord record : messageRecords(request.topic())) {
       if (record instanceof LogRecord.Publish publish && publish.firstOffset() == damagedOffset) {
         lost = List.of(damagedOffset, damagedOffset + publish.messages().size());
       } else if (bytes < request.maxBytes()) {
@@ -183,6 +187,24 @@ public final class MemoryLog implements MessageLog {
             next,
             1,
             lost));
+  }
+
+  /** Returns the records that hold messages of a topic. */
+  private synchronized List<LogRecord> messageRecords(int topic) {
+    while (indexedRecords < stored.size()) {
+      LogRecord record = stored.get(indexedRecords++);
+      switch (record) {
+        case LogRecord.Publish publish -> indexOf(publish.topic()).add(record);
+        case LogRecord.Release release -> indexOf(release.topic()).add(record);
+        case LogRecord.Delay delay -> indexOf(delay.topic()).add(record);
+        default -> {}
+      }
+    }
+    return List.copyOf(indexOf(topic));
+  }
+
+  private List<LogRecord> indexOf(int topic) {
+    return messagesByTopic.computeIfAbsent(topic, _ -> new ArrayList<>());
   }
 
   /** Makes the record that begins at an offset unreadable. For a log with one partition. */

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ class RestingDeadLettersTest {
     var answer = CompletableFuture.supplyAsync(() -> call.apply(engine.broker.admin()));
     while (!answer.isDone()) {
       engine.settle();
-      Thread.onSpinWait();
+      LockSupport.parkNanos(50_000);
     }
     return answer.join();
   }
