@@ -20,7 +20,9 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -36,11 +38,15 @@ public final class TokenProvider implements AutoCloseable {
   /** How long a broker lets a login wait for the keys. */
   public static final Duration PATIENCE = SigningKeys.Timing.DEFAULT.patience();
 
+  /** The keys of closed providers, because generating one takes about a second. */
+  private static final Queue<KeyPair> SPARE_PAIRS = new ConcurrentLinkedQueue<>();
+
   private record SigningKey(String id, KeyPair pair) {}
 
   private final HttpServer server;
   private final String issuer;
   private final List<SigningKey> keys = new CopyOnWriteArrayList<>();
+  private final List<KeyPair> borrowed = new CopyOnWriteArrayList<>();
   private final AtomicInteger keyCount = new AtomicInteger();
   private final AtomicInteger fetches = new AtomicInteger();
   private volatile CompletableFuture<Void> released = CompletableFuture.completedFuture(null);
@@ -128,10 +134,20 @@ public final class TokenProvider implements AutoCloseable {
 
   /** Signs with a new key from now on. The earlier keys stay published. */
   public void rotate() {
+    KeyPair pair = borrowPair();
+    borrowed.add(pair);
+    keys.add(new SigningKey("key-" + keyCount.incrementAndGet(), pair));
+  }
+
+  private static KeyPair borrowPair() {
+    KeyPair spare = SPARE_PAIRS.poll();
+    if (spare != null) {
+      return spare;
+    }
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
       generator.initialize(2048);
-      keys.add(new SigningKey("key-" + keyCount.incrementAndGet(), generator.generateKeyPair()));
+      return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
       throw new AssertionError(e);
     }
@@ -208,5 +224,7 @@ public final class TokenProvider implements AutoCloseable {
   public void close() {
     release();
     server.stop(0);
+    SPARE_PAIRS.addAll(borrowed);
+    borrowed.clear();
   }
 }
