@@ -222,7 +222,7 @@ final class ClientTable implements AutoCloseable {
       System.getProperty("java.home") + "/bin/java",
       "-XX:+UseSerialGC"
     };
-    String[] flagged = Running.join(jvm, QuickStart.commandFlags().toArray(String[]::new));
+    String[] flagged = Running.join(jvm, QuickStart.COMMAND.flags().toArray(String[]::new));
     String[] blipmq = Running.join(flagged, "-jar", Daemon.jar().toString());
     return Running.of(folder, Running.join(blipmq, arguments));
   }

@@ -131,8 +131,7 @@ final class ClusterSecretSystemTest {
             .with("PORT", String.valueOf(Ports.reserve()))
             .with("BLIPMQ_CLUSTER_NODE", "n9")
             .with("BLIPMQ_CLUSTER_NODES", members + ",n9=127.0.0.1:" + Ports.reserve())
-            .withJvmFlag("--sun-misc-unsafe-memory-access=allow")
-            .withJvmFlag("--enable-native-access=ALL-UNNAMED")
+            .asNode()
             .start()) {
       await().atMost(LONG).until(() -> outsider.output().contains("waiting for n1 (127.0.0.1"));
       await()

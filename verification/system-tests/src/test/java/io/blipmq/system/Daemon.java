@@ -9,9 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** A real broker on ports that are free, with a JVM that warns of everything. */
 final class Daemon extends DaemonProcess {
+  static final Path JAR =
+      Path.of("../../clients/cli/target/blipmq/blipmq.jar").toAbsolutePath().normalize();
+
+  private Supplier<List<String>> startFlags = QuickStart.DAEMON::flags;
+
   private Daemon(Path folder) {
     super(folder, jar(), Duration.ofMinutes(1));
     settings().put("PORT", "0");
@@ -23,23 +29,33 @@ final class Daemon extends DaemonProcess {
 
   /** The distribution that these tests run. */
   static Path jar() {
-    Path jar = Path.of("../../clients/cli/target/blipmq/blipmq.jar").toAbsolutePath().normalize();
-    if (!Files.exists(jar)) {
-      throw new AssertionError(jar + " is missing; run mvn verify from the root");
+    if (!Files.exists(JAR)) {
+      throw new AssertionError(JAR + " is missing; run mvn verify from the root");
     }
-    return jar;
+    return JAR;
   }
 
   /** Not started yet; the journal and the output go to that folder. */
   static Daemon in(Path folder) {
-    Daemon daemon = cold(folder);
-    daemon.jvmFlags().addAll(QuickStart.daemonFlags());
-    return daemon;
+    return new Daemon(folder);
   }
 
-  /** Like {@link #in}, without the flags of {@link QuickStart}. */
-  static Daemon cold(Path folder) {
-    return new Daemon(folder);
+  /** Replaces the flags of {@link QuickStart#DAEMON}. */
+  Daemon withStartFlags(Supplier<List<String>> flags) {
+    startFlags = flags;
+    return this;
+  }
+
+  /** Another release never gets a cache, from which it could load today's classes. */
+  @Override
+  protected List<String> startFlags(Path jar) {
+    return jar.equals(JAR) ? startFlags.get() : List.of("-XX:TieredStopAtLevel=1");
+  }
+
+  /** Sets the JVM flags that a node of a cluster needs. */
+  Daemon asNode() {
+    return withStartFlags(QuickStart.NODE::flags)
+        .withJvmFlag("--sun-misc-unsafe-memory-access=allow");
   }
 
   /** Makes the permissions of files apply to it, even if the tests run as root. */
@@ -74,7 +90,7 @@ final class Daemon extends DaemonProcess {
 
   /** Runs another command than start. */
   Daemon running(String... command) {
-    jvmFlags().replaceAll(flag -> flag.replace(QuickStart.DAEMON, QuickStart.COMMAND));
+    startFlags = QuickStart.COMMAND::flags;
     arguments().clear();
     arguments().addAll(List.of(command));
     return this;

@@ -101,7 +101,7 @@ abstract class PackageSuites {
         Files.writeString(
             folder.resolve("launcher"),
             "#!/bin/sh\nexec '%s' -Xmx256m -XX:+UseSerialGC '%s' -jar '%s' \"$@\"\n"
-                .formatted(java, String.join("' '", QuickStart.daemonFlags()), Daemon.jar()));
+                .formatted(java, String.join("' '", QuickStart.DAEMON.flags()), Daemon.jar()));
     assertThat(launcher.toFile().setExecutable(true)).isTrue();
     ProcessBuilder builder =
         new ProcessBuilder(command)

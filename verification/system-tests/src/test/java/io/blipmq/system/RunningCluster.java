@@ -47,8 +47,7 @@ final class RunningCluster implements AutoCloseable {
               .with("BLIPMQ_CLUSTER_NODE", name)
               .with("BLIPMQ_CLUSTER_NODES", String.join(",", members))
               .with("BLIPMQ_CLUSTER_MIN_FREE_BYTES", "0")
-              .withJvmFlag("--sun-misc-unsafe-memory-access=allow")
-              .withJvmFlag("--enable-native-access=ALL-UNNAMED")
+              .asNode()
               .withJvmFlag("-Xmx256m");
       nodes.put(name, node);
     }

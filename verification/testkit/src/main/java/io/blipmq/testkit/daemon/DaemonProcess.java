@@ -30,7 +30,7 @@ public class DaemonProcess implements AutoCloseable {
       Pattern.compile("event=started .*listen=[\\d.]+:(\\d+) http=[\\d.]+:(\\d+)");
   private static final Pattern ROUTINE =
       Pattern.compile("^\\S+ (DEBUG|INFO|WARN event=)|\"level\":\"(DEBUG|INFO|WARN\",\"event)");
-  private static final long POLL_NANOS = 2_000_000;
+  private static final long POLL_NANOS = 10_000_000;
   private static final long END_SECONDS = 60;
 
   private final Path folder;
@@ -80,6 +80,11 @@ public class DaemonProcess implements AutoCloseable {
     return jvmFlags;
   }
 
+  /** Returns the JVM flags that depend on the jar, such as its start-up cache. */
+  protected List<String> startFlags(Path jar) {
+    return List.of();
+  }
+
   /** The arguments of the {@code blipmq} command. */
   protected final List<String> arguments() {
     return arguments;
@@ -92,6 +97,7 @@ public class DaemonProcess implements AutoCloseable {
     List<String> command = new ArrayList<>(wrapper);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(jvmFlags);
+    command.addAll(startFlags(jar));
     command.addAll(List.of("-jar", jar.toString()));
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
