@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a broker keeps in a journal that may not grow. */
@@ -141,6 +142,7 @@ final class BrokerSpaceTest {
   }
 
   @Test
+  @Tag("slow")
   void resultsUseALimitedMarginOfAFullJournalAndAreNotEvictedAtOnce() {
     at.subscribe("t", GROUP);
     while (at.publish("t", TEXT) == null) {

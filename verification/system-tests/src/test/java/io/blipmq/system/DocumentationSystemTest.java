@@ -185,7 +185,11 @@ final class DocumentationSystemTest {
     Path command = home.resolve("blipmq");
     // With -v, which prints what a terminal would show. After the command's name it costs less.
     String java =
-        "'" + java() + "' -XX:+UseSerialGC '" + String.join("' '", QuickStart.COMMAND.flags()) + "'";
+        "'"
+            + java()
+            + "' -XX:+UseSerialGC '"
+            + String.join("' '", QuickStart.COMMAND.flags())
+            + "'";
     String nodes = " '-Dblipmq.daemon=-XX:+UseSerialGC -XX:TieredStopAtLevel=1'"; // of the demo
     String start = "exec " + java + nodes + " -jar '" + Daemon.jar() + "'";
     Files.writeString(command, "#!/bin/sh\nname=$1\nshift\n" + start + " \"$name\" -v \"$@\"\n");

@@ -68,7 +68,8 @@ enum QuickStart {
       if (!Files.exists(madeFrom) || !Files.readString(madeFrom).equals(inputs)) {
         Files.deleteIfExists(madeFrom);
         Files.deleteIfExists(cache);
-        train(Files.createTempDirectory(folder, "training"), withFlag("-XX:AOTCacheOutput=" + cache));
+        train(
+            Files.createTempDirectory(folder, "training"), withFlag("-XX:AOTCacheOutput=" + cache));
         assertThat(cache).isNotEmptyFile();
         Files.writeString(madeFrom, inputs);
       }
@@ -93,7 +94,7 @@ enum QuickStart {
         try (Daemon daemon = Daemon.in(folder).withStartFlags(() -> recording).start()) {
           useEachProtocol(daemon);
           daemon.process().destroy();
-awaitCache(daemon);
+          awaitCache(daemon);
         }
       }
       case NODE -> {
@@ -107,7 +108,7 @@ awaitCache(daemon);
           }
           useEachProtocol(node);
           node.process().destroy();
-awaitCache(node);
+          awaitCache(node);
         }
       }
       case COMMAND -> {

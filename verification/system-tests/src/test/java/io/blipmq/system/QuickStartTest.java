@@ -12,8 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A JVM would silently ignore a cache that does not fit. As a unit test, this runs before the system
- * tests, so the training does not count against their time limits.
+ * A JVM would silently ignore a cache that does not fit. As a unit test, this runs before the
+ * system tests, so the training does not count against their time limits.
  */
 @Tag("slow")
 @Timeout(600)

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -122,6 +123,7 @@ final class StalledReadersTest {
   }
 
   @Test
+  @Tag("slow")
   void aSubscriberThatHangsAfterItsReplayKeepsNoOrderOut() {
     order(ORDERS, QoS.AT_LEAST_ONCE);
     Page page =

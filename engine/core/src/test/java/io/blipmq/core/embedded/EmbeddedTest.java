@@ -29,6 +29,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EmbeddedTest {
@@ -66,6 +67,7 @@ class EmbeddedTest {
   }
 
   @Test
+  @Tag("slow")
   void consumersThatDoNotReceiveDoNotHoldUpTheirGroup() throws InterruptedException {
     Topic topic = blip.topic("t");
     for (int i = 0; i < 5_000; i++) {

@@ -37,6 +37,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Listeners, Flow subscribers and requests on the executors and threads that programs use. */
@@ -200,6 +201,7 @@ final class ListenerThreadsTest {
   }
 
   @Test
+  @Tag("slow")
   void listenersWithEndlessWorkLeaveRoomForAnother() throws Exception {
     for (int i = 0; i < 4 * Runtime.getRuntime().availableProcessors(); i++) {
       String topic = "busy" + i;

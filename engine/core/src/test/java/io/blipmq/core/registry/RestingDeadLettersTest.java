@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Dead letters on a topic each. The memory holds 2,000 awake topics, and 128 are too many. */
@@ -146,6 +147,7 @@ class RestingDeadLettersTest {
   }
 
   @Test
+  @Tag("slow")
   void moreThanFitAwakeAreKeptAndResentOnce() {
     for (int i = 0; i < 5; i++) {
       fail(500);

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -155,6 +156,7 @@ class RestingReadersTest {
   }
 
   @Test
+  @Tag("slow")
   void positionsAreCountedAndASessionIsRefusedOnceTheyDoNotFit() {
     engine.reader(ALL, SHIPPING).close();
     IntStream.range(0, 500).forEach(i -> publish("orders/" + i, i, time.wall().toEpochMilli()));

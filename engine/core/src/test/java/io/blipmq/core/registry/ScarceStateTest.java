@@ -10,10 +10,12 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.ManualTime;
 import io.blipmq.core.MemoryLog;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many lasting topics must not delay the end of short-lived ones until new ones are refused. */
+@Tag("slow")
 final class ScarceStateTest {
   private static final int STATUSES_A_SECOND = 500;
 
