@@ -65,7 +65,8 @@ final class NativeDialect extends Dialect {
       SubscribeOptions options =
           SubscribeOptions.unnamed().withQos(qos()).withOverflow(OverflowPolicy.BLOCK);
       loadConnection.ask(
-          frame(ANSWER, new ClientFrame.Subscribe(allTopics("+"), options, CREDIT, 0)), 1);
+          frame(ANSWER, new ClientFrame.Subscribe(allTopics("+"), options, CREDIT, 0).withNames()),
+          1);
     }
   }
 

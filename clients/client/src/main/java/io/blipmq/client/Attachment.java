@@ -169,7 +169,8 @@ final class Attachment {
             carries,
             Optional.ofNullable(resumption).map(Resumption::bookmark),
             true,
-            resumption != null),
+            resumption != null,
+            true),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {

@@ -6,9 +6,9 @@ import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.wire.ClientFrame.Running;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -30,7 +30,10 @@ final class CarriedDeliveries {
 
   private final UnackedDeliveries unacked;
   private final Consumer<CompletableFuture<Void>> limit;
-  private final Set<Running> running = new LinkedHashSet<>();
+
+  /** The deliveries to claim, each with the topic that stores it. */
+  private final Map<Running, String> running = new LinkedHashMap<>();
+
   private final List<Request> waiting = new ArrayList<>();
   private volatile boolean kept;
   private boolean connected = true;
@@ -103,7 +106,9 @@ final class CarriedDeliveries {
     if (ended) {
       return false;
     }
-    request.deliveries().forEach(delivery -> running.add(of(delivery)));
+    request
+        .deliveries()
+        .forEach(delivery -> running.putIfAbsent(of(delivery), delivery.storedIn()));
     limit.accept(request.result());
     return waiting.add(request);
   }
@@ -118,7 +123,7 @@ final class CarriedDeliveries {
   }
 
   private synchronized boolean isInFlight(Running delivery) {
-    return connected ? unacked.isInFlight(delivery) : running.contains(delivery);
+    return connected ? unacked.isInFlight(delivery) : running.containsKey(delivery);
   }
 
   private static Running of(Delivery delivery) {
@@ -134,14 +139,14 @@ final class CarriedDeliveries {
   synchronized void lost(List<Delivery> buffered) {
     if (kept) {
       connected = false;
-      running.addAll(unacked.all());
+      running.putAll(unacked.all());
       buffered.forEach(delivery -> running.remove(of(delivery)));
     }
   }
 
   /** Returns the deliveries to name in the next SUBSCRIBE. */
   synchronized List<Running> running() {
-    return List.copyOf(running);
+    return List.copyOf(running.keySet());
   }
 
   /**
@@ -154,7 +159,8 @@ final class CarriedDeliveries {
     synchronized (this) {
       for (int i = 0; i < Math.min(claimed.size(), cursors.size()); i++) {
         if (cursors.get(i) != 0) {
-          unacked.resumed(cursors.get(i), claimed.get(i));
+          Running one = claimed.get(i);
+          unacked.resumed(cursors.get(i), running.getOrDefault(one, one.topic()), one);
         }
       }
       kept = keepsLeases;

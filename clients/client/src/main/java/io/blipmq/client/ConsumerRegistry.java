@@ -179,6 +179,11 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     if (to == null || from == null) {
       return;
     }
+    if (from.isPattern() == (message.nameOrNull() == null)) {
+      receiver = null;
+      violated("a delivery whose name does not fit its topic " + from.topic());
+      return;
+    }
     batch.add(
         new Delivery(from.topic(), from.partition(), offset, attempt, message, to.consumer()));
     if (batch.size() == expected && !to.delivered(from, batch)) {

@@ -1,6 +1,7 @@
 package io.blipmq.client;
 
 import io.blipmq.api.Delivery;
+import io.blipmq.api.internal.Patterns;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ final class CursorState {
   /** Revoked offsets whose acknowledgement may cross a redelivery; null if none. Same lock. */
   private @Nullable OffsetSet crossing;
 
+  /** The names of the unsettled deliveries; null unless the topic is a pattern. Same lock. */
+  private final @Nullable Map<Long, String> names;
+
   private long highestDelivered = -1;
 
   /** The highest offset that a retry, a rejection or a seek may have removed. Same lock. */
@@ -36,14 +40,34 @@ final class CursorState {
     this.cursor = cursor;
     this.topic = topic;
     this.partition = partition;
+    names = Patterns.hasWildcard(topic) ? new HashMap<>() : null;
   }
 
   int cursor() {
     return cursor;
   }
 
+  /** Returns the topic that stores the messages. */
   String topic() {
     return topic;
+  }
+
+  boolean isPattern() {
+    return names != null;
+  }
+
+  /** Returns the topic that the delivery in flight at an offset shows. */
+  String topicOf(long offset) {
+    return names == null ? topic : names.getOrDefault(offset, topic);
+  }
+
+  /** Returns the offsets in flight, up to a delivery's, that have its name in a pattern topic. */
+  List<Long> sameNameThrough(Delivery last) {
+    return offsets
+        .sorted()
+        .filter(offset -> offset <= last.offset() && topicOf(offset).equals(last.topic()))
+        .boxed()
+        .toList();
   }
 
   int partition() {
@@ -61,10 +85,13 @@ final class CursorState {
 
   /** Marks a delivery as in flight; returns false if its offset already was. */
   boolean add(Delivery delivery) {
-    return add(delivery.offset(), delivery.attempt());
+    return add(delivery.topic(), delivery.offset(), delivery.attempt());
   }
 
-  boolean add(long offset, int attempt) {
+  boolean add(String name, long offset, int attempt) {
+    if (names != null) {
+      names.put(offset, name);
+    }
     if (attempt > 1) {
       attempts.put(offset, attempt);
     }
@@ -81,12 +108,18 @@ final class CursorState {
     if (!attempts.isEmpty()) {
       attempts.remove(offset);
     }
+    if (names != null) {
+      names.remove(offset);
+    }
     return offsets.remove(offset);
   }
 
   /** Removes the offsets up to and including {@code last}; returns how many were in flight. */
   int removeThrough(long last) {
     attempts.keySet().removeIf(offset -> offset <= last);
+    if (names != null) {
+      names.keySet().removeIf(offset -> offset <= last);
+    }
     return offsets.removeThrough(last);
   }
 

@@ -508,7 +508,7 @@ final class Inbox extends ReceiveQueue {
       Predicate<Delivery> isRevoked =
           delivery -> {
             TreeMap<Long, Long> some =
-                ends.get(new Partition(delivery.topic(), delivery.partition()));
+                ends.get(new Partition(delivery.storedIn(), delivery.partition()));
             Map.Entry<Long, Long> range = some == null ? null : some.floorEntry(delivery.offset());
             return range != null
                 && delivery.offset() <= range.getValue()

@@ -66,17 +66,17 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
 
   @Override
   public void create(String name, TopicOptions options) {
-    clientSession.ask(new ClientFrame.TopicCreate(TopicName.check(name), options));
+    clientSession.ask(new ClientFrame.TopicCreate(TopicName.checkPattern(name), options));
   }
 
   @Override
   public void alter(String name, TopicOptions options) {
-    clientSession.ask(new ClientFrame.TopicAlter(TopicName.check(name), options));
+    clientSession.ask(new ClientFrame.TopicAlter(TopicName.checkPattern(name), options));
   }
 
   @Override
   public void delete(String name) {
-    clientSession.ask(new ClientFrame.TopicDelete(TopicName.check(name)));
+    clientSession.ask(new ClientFrame.TopicDelete(TopicName.checkPattern(name)));
   }
 
   @Override
@@ -87,7 +87,7 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
   @Override
   public TopicStats describe(String name) {
     List<TopicStats> one =
-        stats(new ClientFrame.Stats(ClientFrame.Stats.What.TOPIC, TopicName.check(name)));
+        stats(new ClientFrame.Stats(ClientFrame.Stats.What.TOPIC, TopicName.checkPattern(name)));
     if (one.isEmpty()) {
       throw new BlipException.TopicNotFound("there is no topic " + name);
     }

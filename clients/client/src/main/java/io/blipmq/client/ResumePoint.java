@@ -171,7 +171,7 @@ final class ResumePoint {
       partition = null;
     }
     if (partition == null) {
-      partition = new Partition(new Name(first.topic(), first.partition()));
+      partition = new Partition(new Name(first.storedIn(), first.partition()));
       partitions.put(partition.name, partition);
     }
     partition.paused = false;
@@ -372,8 +372,8 @@ final class ResumePoint {
     Partition last = lastUsed;
     if (last == null
         || last.name.partition() != delivery.partition()
-        || !last.name.topic().equals(delivery.topic())) {
-      lastUsed = partitions.get(new Name(delivery.topic(), delivery.partition()));
+        || !last.name.topic().equals(delivery.storedIn())) {
+      lastUsed = partitions.get(new Name(delivery.storedIn(), delivery.partition()));
     }
     return lastUsed;
   }

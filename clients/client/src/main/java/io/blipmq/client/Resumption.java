@@ -287,11 +287,25 @@ final class Resumption {
   }
 
   private synchronized boolean acknowledgeThrough(Delivery last) {
-    return !unacked.isReplacedThrough(last) && point.finishThrough(last);
+    if (unacked.isReplacedThrough(last)) {
+      return false;
+    }
+    if (last.storedIn().equals(last.topic())) {
+      return point.finishThrough(last);
+    }
+    for (long offset : unacked.sameNameThrough(last)) {
+      if (offset < last.offset()) {
+        point.finish(new Delivery(last.storedIn(), last.partition(), offset, 1, last.message()));
+      }
+    }
+    return point.finish(last);
   }
 
   private synchronized void committed(Settlement.Commit commit) {
-    point.committed(commit);
+    // A commit to the only subscribed name also counts in the pattern topic that stores it.
+    boolean toOnlyName = commit.topic().equals(pattern) && !TopicName.isPattern(pattern);
+    point.committed(
+        toOnlyName ? new Settlement.Commit("", commit.partition(), commit.offset()) : commit);
   }
 
   /** Notes a settlement and sends it. An acknowledgement does not depend on the connection. */

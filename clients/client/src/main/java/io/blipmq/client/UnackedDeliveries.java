@@ -10,7 +10,6 @@ import io.blipmq.api.internal.subscriber.ReusedOffsets;
 import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * it by then, and otherwise fails as not in flight. It also fails if the broker has given its
  * offset to another message.
  *
+ * <p><b>Pattern topics.</b> Their cursors are registered under the pattern, and know the name of
+ * each delivery in flight. A cumulative acknowledgement covers one name, so it is sent as ranges.
+ *
  * <p><b>Repeats.</b> An acknowledgement can cross the redelivery that follows an ack deadline.
  * Without a group it is sure to settle that redelivery, which is therefore dropped.
  */
@@ -47,9 +49,7 @@ final class UnackedDeliveries {
   private final ReusedOffsets reused;
   private final java.util.function.Consumer<Delivery> superseded;
   private final LateAckWarning lateWarning = new LateAckWarning();
-  private final Map<Integer, CursorState> byCursor = new HashMap<>();
-  private final Map<Name, CursorState> byName = new HashMap<>();
-  private @Nullable CursorState lastUsed;
+  private final CursorTable cursors = new CursorTable();
   private List<PendingRequests> outgoing = new ArrayList<>();
   private int freed;
   private int unsettled;
@@ -67,8 +67,6 @@ final class UnackedDeliveries {
     RETRY,
     REJECT
   }
-
-  private record Name(String topic, int partition) {}
 
   /**
    * Creates an instance without deliveries.
@@ -90,27 +88,21 @@ final class UnackedDeliveries {
 
   /** Registers a cursor that the broker has announced. Event loop. */
   synchronized void cursor(CursorState cursor) {
-    byName.put(new Name(cursor.topic(), cursor.partition()), cursor);
-    byCursor.put(cursor.cursor(), cursor);
-    lastUsed = cursor;
+    cursors.add(cursor);
   }
 
   /** Removes and returns a cursor. The broker has already revoked its deliveries. Event loop. */
   synchronized @Nullable CursorState cursorGone(int id) {
-    CursorState gone = byCursor.remove(id);
-    if (gone != null) {
-      byName.remove(new Name(gone.topic(), gone.partition()), gone);
-      lastUsed = null;
-      if (gone.hasHadQos1()) {
-        reused.cursorEnded();
-      }
+    CursorState gone = cursors.remove(id);
+    if (gone != null && gone.hasHadQos1()) {
+      reused.cursorEnded();
     }
     return gone;
   }
 
   /** Returns the state of a cursor, or null if the broker has not announced it. Event loop. */
   synchronized @Nullable CursorState cursorState(int cursor) {
-    return byCursor.get(cursor);
+    return cursors.get(cursor);
   }
 
   /** Marks new QoS 1 deliveries as in flight. Event loop. */
@@ -216,6 +208,10 @@ final class UnackedDeliveries {
         return CompletableFuture.failedFuture(ended);
       }
       Ranges ranges = new Ranges();
+      Settlement sent =
+          settlement instanceof Settlement.AcceptThrough(Delivery last) && isInPattern(last)
+              ? new Settlement.Accept(List.of())
+              : settlement;
       int missing =
           switch (settlement) {
             case Settlement.Accept accept -> remove(accept.deliveries(), Removal.ACCEPT, ranges);
@@ -228,7 +224,7 @@ final class UnackedDeliveries {
       if (ranges.isEmpty()) {
         atOnce = reply;
       } else {
-        outgoing.add(PendingRequests.of(settlement, ranges, reason, reply));
+        outgoing.add(PendingRequests.of(sent, ranges, reason, reply));
         first = toSend();
       }
     }
@@ -247,7 +243,7 @@ final class UnackedDeliveries {
 
   /** Returns whether this attempt of a message is in flight. */
   synchronized boolean isInFlight(ClientFrame.Running delivery) {
-    CursorState cursor = byName.get(new Name(delivery.topic(), delivery.partition()));
+    CursorState cursor = cursors.find(delivery.topic(), delivery.partition(), delivery.offset());
     return cursor != null
         && cursor.offsets().contains(delivery.offset())
         && cursor.attempt(delivery.offset()) == delivery.attempt();
@@ -265,11 +261,11 @@ final class UnackedDeliveries {
 
   /** Returns the attempt that is in flight at an offset, if there is one. */
   synchronized Optional<CancelSignals.Attempt> inFlight(int cursor, long offset) {
-    return Optional.ofNullable(byCursor.get(cursor))
+    return Optional.ofNullable(cursors.get(cursor))
         .filter(state -> state.offsets().contains(offset))
         .map(state ->
             new CancelSignals.Attempt(
-                state.topic(), state.partition(), offset, state.attempt(offset)));
+                state.topicOf(offset), state.partition(), offset, state.attempt(offset)));
   }
 
   /** Returns the offsets of the deliveries that are still in flight, split into frames. */
@@ -292,27 +288,30 @@ final class UnackedDeliveries {
     return unsettled;
   }
 
-  /** Returns the deliveries that are not settled. */
-  synchronized List<ClientFrame.Running> all() {
-    return byCursor.values().stream()
-        .flatMap(cursor ->
-            cursor
-                .offsets()
-                .sorted()
-                .mapToObj(offset ->
-                    new ClientFrame.Running(
-                        cursor.topic(), cursor.partition(), offset, cursor.attempt(offset))))
-        .toList();
+  /** Returns the deliveries that are not settled, each with the topic that stores it. */
+  synchronized Map<ClientFrame.Running, String> all() {
+    return cursors.running();
+  }
+
+  /** Returns the offsets in flight that a cumulative acknowledgement covers in a pattern topic. */
+  synchronized List<Long> sameNameThrough(Delivery last) {
+    CursorState cursor = cursorOf(last);
+    return cursor == null ? List.of() : cursor.sameNameThrough(last);
+  }
+
+  private boolean isInPattern(Delivery delivery) {
+    CursorState cursor = cursorOf(delivery);
+    return cursor != null && cursor.isPattern();
   }
 
   /** Marks a delivery of an earlier connection as in flight. It took no credit, so frees none. */
-  synchronized void resumed(int cursor, ClientFrame.Running delivery) {
-    CursorState state = byCursor.get(cursor);
+  synchronized void resumed(int cursor, String storedIn, ClientFrame.Running delivery) {
+    CursorState state = cursors.get(cursor);
     if (state == null) {
-      state = new CursorState(cursor, delivery.topic(), delivery.partition());
+      state = new CursorState(cursor, storedIn, delivery.partition());
       cursor(state);
     }
-    if (state.add(delivery.offset(), delivery.attempt())) {
+    if (state.add(delivery.topic(), delivery.offset(), delivery.attempt())) {
       unsettled++;
       freed--;
     }
@@ -411,6 +410,10 @@ final class UnackedDeliveries {
       return 1;
     }
     boolean there = cursor.offsets().contains(last.offset());
+    if (cursor.isPattern()) {
+      removeNameThrough(cursor, last, ranges);
+      return there ? 0 : 1;
+    }
     boolean late = !grouped && dropRepeatsThrough(cursor, last);
     int count = cursor.removeThrough(last.offset());
     if (count > 0 || late) {
@@ -419,6 +422,19 @@ final class UnackedDeliveries {
       unsettled -= count;
     }
     return there ? 0 : 1;
+  }
+
+  private void removeNameThrough(CursorState cursor, Delivery last, Ranges ranges) {
+    List<Long> repeats = grouped ? List.of() : cursor.repeatsThrough(last.offset());
+    for (long offset : cursor.sameNameThrough(last)) {
+      if (repeats.contains(offset)) {
+        superseded.accept(new Delivery(last.topic(), last.partition(), offset, 1, last.message()));
+      }
+      cursor.remove(offset);
+      ranges.add(cursor.cursor(), offset);
+      freed++;
+      unsettled--;
+    }
   }
 
   /** Drops what a cumulative acknowledgement overtakes; returns whether some of it is revoked. */
@@ -430,13 +446,7 @@ final class UnackedDeliveries {
   }
 
   private @Nullable CursorState cursorOf(Delivery delivery) {
-    CursorState cursor = lastUsed;
-    if (cursor != null && cursor.holds(delivery.topic(), delivery.partition())) {
-      return cursor;
-    }
-    cursor = byName.get(new Name(delivery.topic(), delivery.partition()));
-    lastUsed = cursor == null ? lastUsed : cursor;
-    return cursor;
+    return cursors.find(delivery.storedIn(), delivery.partition(), delivery.offset());
   }
 
   /** Takes the queued requests and the credit that is due. Event loop, while attached. */
@@ -453,7 +463,7 @@ final class UnackedDeliveries {
   /** Frees the credit of all unsettled deliveries and of discarded QoS 0 ones, after a seek. */
   void forget(int atMostOnce) {
     synchronized (this) {
-      for (CursorState cursor : byCursor.values()) {
+      for (CursorState cursor : cursors.all()) {
         freed += cursor.moved();
       }
       unsettled = 0;
@@ -467,10 +477,8 @@ final class UnackedDeliveries {
   void reset(BlipException reason) {
     List<PendingRequests> unsent;
     synchronized (this) {
-      byCursor.clear();
-      byName.clear();
+      cursors.clear();
       reused.cursorEnded();
-      lastUsed = null;
       freed = 0;
       unsettled = 0;
       awake = false;

@@ -14,6 +14,7 @@ import io.blipmq.api.Job;
 import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -99,6 +100,26 @@ final class KeptLeasesIT {
     assertThat(behind.text()).isEqualTo("behind the long one");
     accept(worker, behind).join();
     assertThat(lag()).isZero();
+  }
+
+  @Test
+  void runningJobsOfAPatternTopicKeepTheirNames() throws InterruptedException {
+    client.topics().create("t/#", TopicOptions.defaults());
+    Consumer worker = client.subscribe("t/#", JOBS.withPrefetch(3));
+    for (String name : List.of("t/a", "t/b", "t/a")) {
+      client.publish(name, "job");
+    }
+    List<Delivery> running = List.of(next(worker), next(worker), next(worker));
+
+    restart();
+    reconnect();
+    worker.settle(new Settlement.AcceptThrough(running.getLast())).join();
+    assertThat(worker.positions().getFirst().lag()).isEqualTo(1);
+    client.publish("t/c", "new");
+    Delivery later = next(worker);
+    assertThat(later.topic()).isEqualTo("t/c");
+    worker.settle(new Settlement.Accept(List.of(running.get(1), later))).join();
+    assertThat(worker.positions().getFirst().lag()).isZero();
   }
 
   @Test

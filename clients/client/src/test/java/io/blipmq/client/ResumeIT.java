@@ -123,6 +123,24 @@ final class ResumeIT {
     } while (!seen.getLast().equals(last));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"t/#", "t/+"})
+  void getsOnlyTheUnsettledNamesOfAPatternTopicAgain(String pattern) throws Exception {
+    direct.topics().create("t/#", TopicOptions.defaults());
+    Consumer consumer = client.subscribe(pattern, told);
+    publish("t/a", "a0");
+    publish("t/b", "b1");
+    publish("t/a", "a2");
+    publish("t/c", "c3");
+    List<Delivery> got = List.of(take(consumer), take(consumer), take(consumer), take(consumer));
+    consumer.settle(new Settlement.AcceptThrough(got.get(2))).join();
+    consumer.ack(got.get(3));
+
+    outage(() -> publish("t/d", "d4"));
+    finishThrough(consumer, "d4");
+    assertThat(seen).containsExactly("a0", "b1", "a2", "c3", "b1", "d4");
+  }
+
   @Test
   void getsTheMessagesOfLightTopicsOnceAlthoughAnEarlierOneIsUnsettled() throws Exception {
     IntStream.range(0, 2_100)

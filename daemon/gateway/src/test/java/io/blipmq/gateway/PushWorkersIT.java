@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
+import io.blipmq.wire.StatsReply;
 import org.junit.jupiter.api.Test;
 
 /** Native clients that disconnect while they hold a message. */
@@ -25,6 +27,32 @@ final class PushWorkersIT {
       assertThat(explainer.group("jobs", "g").findings())
           .map(Finding::code)
           .contains("group-recreated");
+    }
+  }
+
+  @Test
+  void aClientWithoutNamesReadsOneNameOfAPatternTopicAndIsRefusedSeveral() {
+    try (RunningGateway server = RunningGateway.start();
+        Peer boss = Peer.pushed(server.port());
+        Peer one = Peer.pushed(server.port());
+        Peer all = Peer.pushed(server.port())) {
+      boss.send(1, new ClientFrame.TopicCreate("jobs/#", TopicOptions.defaults()))
+          .expect(1, ServerFrame.Ok.class);
+      int id = Push.subscribe(one, "jobs/b", SubscribeOptions.group("g"), 10);
+      Push.subscribe(all, "jobs/+", SubscribeOptions.group("g"), 10);
+      Push.publish(boss, 2, "jobs/a", Message.of("first"));
+      Push.publish(boss, 3, "jobs/b", Message.of("second"));
+
+      assertThat(Push.deliveries(one, 1)).containsExactly(id + ":jobs/b/0:1:1:second");
+      assertThat(one.send(4, new ClientFrame.Positions(id)).expect(4, StatsReply.class).entries())
+          .extracting(StatsReply.Entry::name)
+          .containsExactly("jobs/b");
+
+      assertThat(all.expect(0, ServerFrame.Closed.class).text())
+          .contains("topic jobs/# stores many names", "upgrade the client");
+      var again = new ClientFrame.Subscribe("jobs/+", SubscribeOptions.group("g"), 1, 0);
+      all.send(5, again.withNames()).expect(5, ServerFrame.Subscribed.class);
+      assertThat(Push.deliveries(all, 1)).singleElement().asString().endsWith(":0:1:first");
     }
   }
 

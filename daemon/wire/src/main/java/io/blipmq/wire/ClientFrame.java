@@ -41,6 +41,8 @@ public sealed interface ClientFrame {
    *     resume from, which replaces the start position, or an empty string
    * @param hearsAges whether the client wants the age of each message that has a TTL
    * @param readsLight whether the client takes cursors that last for one frame
+   * @param readsNames whether the client takes the cursors of pattern topics, whose messages carry
+   *     their names
    */
   record Subscribe(
       String pattern,
@@ -54,7 +56,8 @@ public sealed interface ClientFrame {
       boolean hearsCancels,
       Optional<String> bookmark,
       boolean hearsAges,
-      boolean readsLight)
+      boolean readsLight,
+      boolean readsNames)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -76,7 +79,26 @@ public sealed interface ClientFrame {
           false,
           Optional.empty(),
           false,
+          false,
           false);
+    }
+
+    /** Returns this frame for a client that reads the names of a pattern topic. */
+    public Subscribe withNames() {
+      return new Subscribe(
+          pattern,
+          options,
+          creditMessages,
+          creditBytes,
+          reportsProgress,
+          resumes,
+          running,
+          worker,
+          hearsCancels,
+          bookmark,
+          hearsAges,
+          readsLight,
+          true);
     }
 
     /** Creates the frame for a client that sends no PROGRESS. */

@@ -112,9 +112,8 @@ public final class ClientFrameDecoder {
       throw MalformedFrameException.payload("a group has no bookmarks; leave the tag out");
     }
     options = withRetained(options, tags);
-    if (tags.bytes(TagNames.PUBLICATION_ORDER).isPresent()) {
-      options = options.withPublicationOrder();
-    }
+    boolean inOrder = tags.bytes(TagNames.PUBLICATION_ORDER).isPresent();
+    options = inOrder ? options.withPublicationOrder() : options;
     Optional<String> preset = tags.text(TagNames.PRESET);
     if (preset.isPresent() && !preset.get().equals(TagNames.JOBS)) {
       throw MalformedFrameException.payload("the only preset is " + TagNames.JOBS);
@@ -136,7 +135,8 @@ public final class ClientFrameDecoder {
         tags.bytes(TagNames.CANCELS).isPresent(),
         bookmark,
         tags.bytes(TagNames.AGES).isPresent(),
-        tags.bytes(TagNames.LIGHT).isPresent());
+        tags.bytes(TagNames.LIGHT).isPresent(),
+        tags.bytes(TagNames.NAMES).isPresent());
   }
 
   private static List<ClientFrame.Running> running(byte[] bytes) {

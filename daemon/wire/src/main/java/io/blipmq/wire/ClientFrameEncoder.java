@@ -139,6 +139,7 @@ public final class ClientFrameEncoder {
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
     tags = frame.hearsAges() ? tags.with(TagNames.AGES, "") : tags;
     tags = frame.readsLight() ? tags.with(TagNames.LIGHT, "") : tags;
+    tags = frame.readsNames() ? tags.with(TagNames.NAMES, "") : tags;
     tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
     tags = options.hasRetained() ? tags.with(TagNames.RETAINED, "") : tags;
     tags = options.hasRemovals() ? tags.with(TagNames.REMOVALS, "") : tags;

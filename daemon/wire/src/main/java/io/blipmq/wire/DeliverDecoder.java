@@ -23,7 +23,7 @@ public final class DeliverDecoder {
       Fields.need(payload, DeliverDescriptor.MIN_DELIVERY_BYTES);
       long offset = payload.readLong();
       int attempt = payload.readInt();
-      visitor.delivery(offset, attempt, decoder.decodeDelivered(payload));
+      visitor.delivery(offset, attempt, decoder.decodeNamedDelivery(payload));
     }
     Fields.end(payload);
   }
@@ -33,7 +33,7 @@ public final class DeliverDecoder {
     /** Announces the frame's cursor and its number of deliveries. */
     void begin(int subscription, int cursor, int count);
 
-    /** Receives the next delivery. The message has the QoS of the delivery. */
+    /** Receives the next delivery, whose message has its QoS and, in a pattern topic, its name. */
     void delivery(long offset, int attempt, Message message);
   }
 }

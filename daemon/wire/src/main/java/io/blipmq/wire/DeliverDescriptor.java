@@ -25,7 +25,10 @@ final class DeliverDescriptor {
   /** The offset of the count from the start of the frame. */
   static final int COUNT_OFFSET = FrameDescriptor.PAYLOAD_OFFSET + 8;
 
-  static final int MIN_DELIVERY_BYTES = 12 + MessageDescriptor.MIN_BYTES;
+  /** The offset of the message from the start of its delivery. */
+  static final int MESSAGE_OFFSET = 12;
+
+  static final int MIN_DELIVERY_BYTES = MESSAGE_OFFSET + MessageDescriptor.MIN_BYTES;
 
   private DeliverDescriptor() {}
 }

@@ -30,6 +30,11 @@ public final class DeliverEncoder {
     MessageEncoder.encode(out, message, qos, ageMillis);
   }
 
+  /** Names the delivery that was just added at an index, and those after it in the frame. */
+  public static void name(ByteBuf out, int deliveryIndex, String name) {
+    MessageEncoder.name(out, deliveryIndex + DeliverDescriptor.MESSAGE_OFFSET, name);
+  }
+
   /** Completes the frame that begins at {@code start} with its message count and length. */
   public static void end(ByteBuf out, int start, int count) {
     out.setInt(start + DeliverDescriptor.COUNT_OFFSET, count);

@@ -1,5 +1,6 @@
 package io.blipmq.wire;
 
+import static io.blipmq.wire.MessageDescriptor.AGE;
 import static io.blipmq.wire.MessageDescriptor.ALL_FLAGS;
 import static io.blipmq.wire.MessageDescriptor.CREATED;
 import static io.blipmq.wire.MessageDescriptor.DELAY;
@@ -7,6 +8,7 @@ import static io.blipmq.wire.MessageDescriptor.HEADERS;
 import static io.blipmq.wire.MessageDescriptor.KEY;
 import static io.blipmq.wire.MessageDescriptor.MIN_BYTES;
 import static io.blipmq.wire.MessageDescriptor.MIN_HEADER_BYTES;
+import static io.blipmq.wire.MessageDescriptor.NAME;
 import static io.blipmq.wire.MessageDescriptor.QOS;
 import static io.blipmq.wire.MessageDescriptor.TTL;
 import static io.blipmq.wire.MessageDescriptor.USUAL_FLAGS;
@@ -16,10 +18,14 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.netty.buffer.ByteBuf;
+import org.jspecify.annotations.Nullable;
 
 /** Decodes the messages of one batch in order. Used by one thread, for one batch. */
 final class MessageDecoder {
   private long nowMillis;
+
+  /** The last name in the batch; null if it has had none. */
+  private @Nullable String name;
 
   Message decode(ByteBuf in) {
     return decode(in, ALL_FLAGS);
@@ -30,7 +36,12 @@ final class MessageDecoder {
    * process's clock; without an age, it counts as just received.
    */
   Message decodeDelivered(ByteBuf in) {
-    return decode(in, ALL_FLAGS | MessageDescriptor.AGE);
+    return decode(in, ALL_FLAGS | AGE);
+  }
+
+  /** Like {@link #decodeDelivered}, for a message that may have a name. */
+  Message decodeNamedDelivery(ByteBuf in) {
+    return decode(in, ALL_FLAGS | AGE | NAME);
   }
 
   private Message decode(ByteBuf in, int allowed) {
@@ -51,10 +62,13 @@ final class MessageDecoder {
       delay = (flags & DELAY) == 0 ? 0 : Fields.readNotNegative(in, "delay");
     }
     long created = (flags & CREATED) == 0 ? now() : Fields.readNotNegative(in, "creation time");
-    long age = (flags & MessageDescriptor.AGE) == 0 ? 0 : Fields.readNotNegative(in, "age");
-    long received = ttl == 0 || allowed == ALL_FLAGS ? 0 : Math.max(1, now() - age);
+    long age = (flags & AGE) == 0 ? 0 : Fields.readNotNegative(in, "age");
+    long received = ttl == 0 || (allowed & AGE) == 0 ? 0 : Math.max(1, now() - age);
     Fields.need(in, Integer.toUnsignedLong(length));
-    return Message.builder(Payloads.read(in, length))
+    Message.Builder message = Message.builder(Payloads.read(in, length));
+    name = (flags & NAME) == 0 ? name : Fields.readText(in);
+    return message
+        .name(name)
         .qos((flags & QOS) == 0 ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
         .key(key)
         .headers(headers)

@@ -17,8 +17,9 @@ package io.blipmq.wire;
  *  [ AGE      u64 milliseconds since the broker received it                        ]
  *  |  payload                                                                     ...
  *  +---------------+---------------+---------------+---------------+---------------+
+ *  [ NAME     u16 length, UTF-8 name of this message and the following ones        ]
  *
- *   flags:   1 QoS 1   2 KEY   4 HEADERS   8 TTL   16 DELAY   32 CREATED   64 AGE
+ *   flags:   1 QoS 1   2 KEY   4 HEADERS   8 TTL   16 DELAY   32 CREATED   64 AGE   128 NAME
  * </pre>
  */
 final class MessageDescriptor {
@@ -31,6 +32,9 @@ final class MessageDescriptor {
 
   /** Only in deliveries, to a client that has asked for it. */
   static final int AGE = 64;
+
+  /** Only in the batches of a pattern topic. */
+  static final int NAME = 128;
 
   static final int ALL_FLAGS = 63;
 

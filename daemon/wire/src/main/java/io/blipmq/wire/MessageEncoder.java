@@ -68,6 +68,12 @@ public final class MessageEncoder {
     message.readPayload(out::writeBytes);
   }
 
+  /** Gives a name to the message that was just written at an index, and to those after it. */
+  static void name(ByteBuf out, int messageIndex, String name) {
+    Fields.writeText(out, name);
+    out.setByte(messageIndex, out.getByte(messageIndex) | MessageDescriptor.NAME);
+  }
+
   /** Overwrites the times of an encoded message that has both of them, and no delay. */
   public static void setLifetime(
       ByteBuf out, int payloadIndex, long createdMillis, long ttlMillis) {

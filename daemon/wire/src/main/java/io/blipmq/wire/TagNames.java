@@ -13,6 +13,7 @@ final class TagNames {
   static final String CANCELS = "cancels";
   static final String AGES = "ages";
   static final String LIGHT = "light";
+  static final String NAMES = "names";
   static final String BOOKMARK = "bookmark";
   static final String RETAINED = Tags.REQUIRED + "retained";
   static final String REMOVALS = Tags.REQUIRED + "removals";

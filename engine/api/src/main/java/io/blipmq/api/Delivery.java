@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Patterns;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Delivery {
   private final String topic;
+  private final String storedIn;
   private final int partition;
   private final long offset;
   private final int attempt;
@@ -26,7 +28,11 @@ public final class Delivery {
     this(topic, partition, offset, attempt, message, null);
   }
 
-  /** Creates a delivery that settles itself through a consumer, unless that is null. */
+  /**
+   * Creates a delivery that settles itself through a consumer, unless that is null.
+   *
+   * @param topic the topic that {@linkplain #storedIn stores} the message
+   */
   public Delivery(
       String topic,
       int partition,
@@ -34,7 +40,9 @@ public final class Delivery {
       int attempt,
       Message message,
       @Nullable Consumer consumer) {
-    this.topic = topic;
+    String name = message.nameOrNull();
+    this.topic = name != null && Patterns.hasWildcard(topic) ? name : topic;
+    this.storedIn = topic;
     this.partition = partition;
     this.offset = offset;
     this.attempt = attempt;
@@ -45,6 +53,16 @@ public final class Delivery {
   /** Returns the topic that the message was published to, which is never a pattern. */
   public String topic() {
     return topic;
+  }
+
+  /**
+   * Returns the topic to which the partition and the offset belong, as {@link Consumer#positions}
+   * and {@link Settlement.Commit} name it. That is the {@link #topic}, unless a {@linkplain
+   * Topics#create pattern topic} stores the message. A {@linkplain #isRetained retained value}
+   * always returns its own topic.
+   */
+  public String storedIn() {
+    return storedIn;
   }
 
   /** Returns the partition, which is 0 if the topic has only one. */

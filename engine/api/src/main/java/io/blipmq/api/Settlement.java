@@ -18,7 +18,7 @@ public sealed interface Settlement {
 
   /**
    * Acknowledges the given delivery and all earlier ones that this consumer received from the same
-   * topic and partition.
+   * topic and partition. The other names of a pattern topic are not affected.
    */
   record AcceptThrough(Delivery last) implements Settlement {}
 
@@ -65,7 +65,8 @@ public sealed interface Settlement {
   /**
    * Settles all messages before an offset in one partition; see {@link Consumer#commit(long)}.
    *
-   * @param topic the name of the topic; may be empty unless the consumer subscribed to a pattern
+   * @param topic the topic that {@linkplain Delivery#storedIn stores} the messages; may be empty
+   *     unless the consumer subscribed to a pattern
    * @param partition the partition number, or {@link #ONLY}
    * @param offset the first offset that this commit does not settle
    */

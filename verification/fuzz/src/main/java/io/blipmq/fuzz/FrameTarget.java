@@ -170,7 +170,12 @@ final class FrameTarget implements Target {
   private static void encodeDeliveries(ByteBuf out, List<Delivery> deliveries) {
     int start = DeliverEncoder.begin(out, 1, 1);
     for (Delivery one : deliveries) {
+      int at = out.writerIndex();
       DeliverEncoder.append(out, one.offset(), one.attempt(), one.message().qos(), one.message());
+      String name = one.message().nameOrNull();
+      if (name != null) {
+        DeliverEncoder.name(out, at, name);
+      }
     }
     DeliverEncoder.end(out, start, deliveries.size());
   }

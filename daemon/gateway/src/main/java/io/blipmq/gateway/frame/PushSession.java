@@ -106,7 +106,7 @@ final class PushSession implements FrameSession {
         recorded(correlationId, subscription, 0);
       }
       case ClientFrame.Positions f ->
-          admin.positions(correlationId, require(f.subscription()).consumer().positions());
+          admin.positions(correlationId, require(f.subscription()).positions());
       case ClientFrame.Ping f ->
           ServerFrameEncoder.encode(outbound.buffer(), correlationId, new ClientFrame.Pong());
       case ClientFrame.Pong f -> {}
@@ -139,6 +139,7 @@ final class PushSession implements FrameSession {
         frame.bookmark().isPresent()
             ? new ResumableSubscription(id, this, outbound, services.limits())
             : new PushSubscription(id, this, outbound, services.limits());
+    subscription.sendNames(frame);
     if (frame.hearsAges()) {
       subscription.sendAges(services.broker());
     }
@@ -220,7 +221,8 @@ final class PushSession implements FrameSession {
         if (frame.hearsCancels()) {
           subscription
               .consumer()
-              .onCancel((cursor, offset, attempt) -> canceled(subscription, cursor.id(), offset));
+              .onCancel(
+                  (cursor, topic, offset, attempt) -> canceled(subscription, cursor.id(), offset));
         }
         subscription.countsBytes = frame.creditBytes() > 0;
         subscription.start(frame.creditMessages(), frame.creditBytes());
@@ -357,6 +359,19 @@ final class PushSession implements FrameSession {
           @Override
           protected void read() {
             ServerFrameEncoder.encode(outbound.buffer(), 0, frame);
+          }
+        });
+  }
+
+  /** Ends a subscription after the current poll. */
+  void endSoon(PushSubscription subscription, BlipException reason) {
+    mailbox.post(
+        new Mailbox.Letter() {
+          @Override
+          protected void read() {
+            if (subscriptions.get(subscription.id()) == subscription) {
+              ended(subscription, reason);
+            }
           }
         });
   }

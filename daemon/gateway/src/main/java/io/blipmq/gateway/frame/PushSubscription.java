@@ -2,10 +2,15 @@ package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.BridgeClient;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.OutboundBuffer;
@@ -26,6 +31,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A subscription of version 2, which writes its messages as DELIVER frames, one for each cursor. On
  * the connection's event loop.
+ *
+ * <p>The cursor of a pattern topic has messages of many names, so each message carries its name
+ * unless it has that of the one before it. A client that has not asked for names can read only one:
+ * the cursor is announced under that name. If it reads more, the first such message ends its
+ * subscription.
  */
 sealed class PushSubscription extends Feed permits ResumableSubscription {
   private static final int NO_CURSOR = 0;
@@ -54,6 +64,17 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   /** The broker, if the client wants the ages of messages by its clock. */
   private @Nullable Broker aging;
+
+  /** The name of the last message in the open frame; null if it has none. */
+  private @Nullable String lastName;
+
+  private boolean readsNames;
+
+  /** The subscribed name, if the client reads only one and has not asked for names. */
+  private @Nullable String onlyName;
+
+  /** Whether the subscription is ending, because the client cannot take a message's name. */
+  private boolean refused;
 
   /** Whether the client has limited its credit in bytes. */
   boolean countsBytes;
@@ -94,6 +115,30 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   /** Sends ages from now on, by this broker's clock. */
   final void sendAges(Broker broker) {
     aging = broker;
+  }
+
+  /** Notes how the client can get the names of a pattern topic. */
+  final void sendNames(ClientFrame.Subscribe frame) {
+    readsNames = frame.readsNames();
+    String pattern = frame.pattern();
+    boolean isOne = !Patterns.hasWildcard(pattern) && !pattern.contains(BridgeClient.SEPARATOR);
+    onlyName = isOne && !readsNames ? pattern : null;
+  }
+
+  /** Returns the positions under the topics that the cursors are announced with. */
+  final List<Position> positions() {
+    List<Position> all = consumer().positions();
+    String name = onlyName;
+    if (name == null) {
+      return all;
+    }
+    List<Position> own = all.stream().filter(at -> !TopicName.isPattern(at.topic())).toList();
+    return own.isEmpty() ? all.stream().map(at -> renamed(at, name)).toList() : own;
+  }
+
+  private static Position renamed(Position at, String name) {
+    return new Position(
+        name, at.partition(), at.committed(), at.next(), at.end(), at.lag(), at.oldestUnsettled());
   }
 
   /** Returns the answer to a SUBSCRIBE that carries no deliveries over. */
@@ -183,6 +228,12 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   @Override
   protected boolean write(
       ByteBuf out, DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
+    BrokerTopic topic = onlyName == null ? cursor.brokerTopic() : null;
+    String name = topic != null && topic.isPattern() ? topic.nameOf(message) : null;
+    if (name != null && !readsNames) {
+      refuse(cursor.topic());
+      return false;
+    }
     if (cursor.id() != cursorId
         || (lightTopic != null && !lightTopic.equals(cursor.topic()))
         || frameIsFull(out, message)) {
@@ -192,6 +243,10 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
     int before = out.writerIndex();
     try {
       DeliverEncoder.append(out, offset, attempt, qos, message, ageMillis(message));
+      if (name != null && !name.equals(lastName)) {
+        DeliverEncoder.name(out, before, name);
+        lastName = name;
+      }
       frameCount++;
     } catch (BlipException.InvalidRequest e) {
       // The key or a header's name is too long for the protocol, so no native client can get this
@@ -203,6 +258,18 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
       }
     }
     return true;
+  }
+
+  private void refuse(String topic) {
+    if (!refused) {
+      refused = true;
+      session.endSoon(
+          this,
+          new BlipException.InvalidRequest(
+              "topic %s stores many names, which this client cannot tell apart; upgrade the client,"
+                      .formatted(topic)
+                  + " or subscribe to one name"));
+    }
   }
 
   /** Returns the age to send. A client needs it only to know how much of a TTL is left. */
@@ -222,9 +289,11 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
     tellRevoked();
     lightTopic = cursor.id() == DeliverySource.LIGHT_ID ? cursor.topic() : null;
     if (lightTopic != null || announced.add(cursor.id())) {
+      String topic = onlyName == null ? cursor.topic() : onlyName;
       ServerFrameEncoder.encode(
-          out, 0, new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), cursor.topic()));
+          out, 0, new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), topic));
     }
+    lastName = null;
     cursorId = cursor.id();
     frameStart = DeliverEncoder.begin(out, id, cursorId);
     frameCount = 0;

@@ -239,7 +239,9 @@ final class ConnectedConsumer implements ConsumerRole {
     ConsumerState.CancelListener listener = cancelListener;
     if (listener != null && unacked.state == EntryState.IN_FLIGHT && unacked.consumer == consumer) {
       int attempt = unacked.attempt;
-      subscription.lock.later(() -> listener.canceled(unacked.cursor, unacked.offset, attempt));
+      String topic = unacked.cursor.topicOf(unacked.message);
+      subscription.lock.later(
+          () -> listener.canceled(unacked.cursor, topic, unacked.offset, attempt));
     }
   }
 

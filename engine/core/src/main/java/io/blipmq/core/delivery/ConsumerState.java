@@ -405,6 +405,7 @@ public final class ConsumerState implements AutoCloseable {
       int done = 0;
       Delivery previous = null;
       int cursor = 0;
+      Cursor byName = null;
       long from = 0;
       int count = 0;
       SubscriberState state = subscription.subscriber;
@@ -423,11 +424,17 @@ public final class ConsumerState implements AutoCloseable {
         boolean same =
             previous != null
                 && previous.partition() == delivery.partition()
-                && previous.topic().equals(delivery.topic());
+                && previous.storedIn().equals(delivery.storedIn());
+        int next = same ? cursor : subscription.cursorId(delivery.storedIn(), delivery.partition());
+        byName = same ? byName : foundByName(next, delivery);
+        if (byName != null && !hasName(byName.taken().findDelivered(delivery.offset()), delivery)) {
+          previous = null;
+          continue;
+        }
         previous = delivery;
         if (!same || delivery.offset() != from + count) {
           done += dispose(cursor, from, from + count - 1, how);
-          cursor = same ? cursor : subscription.cursorId(delivery.topic(), delivery.partition());
+          cursor = next;
           from = delivery.offset();
           count = 0;
         }
@@ -435,6 +442,38 @@ public final class ConsumerState implements AutoCloseable {
       }
       return missed(how, deliveries.size() - done - dispose(cursor, from, from + count - 1, how));
     });
+  }
+
+  /**
+   * Returns a cursor if it reads a pattern topic that the delivery does not know of. The program
+   * has built such a delivery, or it is from the topic that its name had before.
+   */
+  private @Nullable Cursor foundByName(int cursorId, Delivery delivery) {
+    Cursor cursor = inPattern(cursorId);
+    return cursor == null || cursor.topic().equals(delivery.storedIn()) ? null : cursor;
+  }
+
+  private @Nullable Cursor inPattern(int cursorId) {
+    Cursor cursor = subscription.cursors.byId(cursorId);
+    return cursor != null && cursor.brokerTopic().isPattern() ? cursor : null;
+  }
+
+  private static boolean hasName(@Nullable UnackedMessage unacked, Delivery delivery) {
+    return unacked != null && delivery.topic().equals(unacked.message.nameOrNull());
+  }
+
+  private void acceptThrough(Delivery last) {
+    int cursor = subscription.cursorId(last.storedIn(), last.partition());
+    Cursor shared = inPattern(cursor);
+    if (shared == null) {
+      dispose(cursor, 0, last.offset(), Disposition.ACCEPT_THROUGH);
+      return;
+    }
+    for (UnackedMessage one : inFlight.all()) {
+      if (one.cursor == shared && one.offset <= last.offset() && hasName(one, last)) {
+        dispose(cursor, one.offset, one.offset, Disposition.ACCEPT);
+      }
+    }
   }
 
   /**
@@ -453,8 +492,7 @@ public final class ConsumerState implements AutoCloseable {
       case Settlement.AcceptThrough(Delivery last) ->
           subscription.lock.call(() -> {
             if (reused == null || !reused.isReplacedThrough(last)) {
-              int cursor = subscription.cursorId(last.topic(), last.partition());
-              dispose(cursor, 0, last.offset(), Disposition.ACCEPT_THROUGH);
+              acceptThrough(last);
             }
             return 0;
           });
@@ -738,6 +776,6 @@ public final class ConsumerState implements AutoCloseable {
   /** Is told that a delivery's job was canceled. Called by any thread, and must not block. */
   @FunctionalInterface
   public interface CancelListener {
-    void canceled(Cursor cursor, long offset, int attempt);
+    void canceled(Cursor cursor, String topic, long offset, int attempt);
   }
 }

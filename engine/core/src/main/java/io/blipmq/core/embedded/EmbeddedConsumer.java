@@ -421,7 +421,8 @@ final class EmbeddedConsumer extends ReceiveQueue
       retained.saw(name, message, false);
     }
     cancelSignals.delivered(name, cursor.partitionIndex(), offset, attempt);
-    Delivery delivery = new Delivery(name, cursor.partitionIndex(), offset, attempt, message, this);
+    Delivery delivery =
+        new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message, this);
     buffer.add(delivery);
     if (settled) {
       atMostOnceTaken++;
@@ -501,7 +502,7 @@ final class EmbeddedConsumer extends ReceiveQueue
           delivery.offset() == offset
               && !delivery.isRetained()
               && delivery.partition() == cursor.partitionIndex()
-              && delivery.topic().equals(cursor.topicOf(delivery.message())));
+              && delivery.storedIn().equals(cursor.topic()));
     }
   }
 
@@ -621,9 +622,9 @@ final class EmbeddedConsumer extends ReceiveQueue
     return cancelSignals;
   }
 
-  private void canceled(Cursor cursor, long offset, int attempt) {
+  private void canceled(Cursor cursor, String topic, long offset, int attempt) {
     cancelSignals.cancel(
-        new CancelSignals.Attempt(cursor.topic(), cursor.partitionIndex(), offset, attempt));
+        new CancelSignals.Attempt(topic, cursor.partitionIndex(), offset, attempt));
   }
 
   private boolean needsSettling(Delivery delivery) {

@@ -34,6 +34,14 @@ public abstract class ApiContracts {
   }
 
   @Nested
+  final class PatternTopics extends PatternTopicContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
+
+  @Nested
   final class Writing extends WritingContract {
     @Override
     Durability durability() {

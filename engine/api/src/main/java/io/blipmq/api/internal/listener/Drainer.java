@@ -150,7 +150,7 @@ final class Drainer {
 
     /** Returns false, so that a search visits every delivery. */
     private boolean noteIfUnlisted(Delivery one) {
-      var partition = new Partition(one.topic(), one.partition());
+      var partition = new Partition(one.storedIn(), one.partition());
       if (!one.isRetained() && !ends.containsKey(partition)) {
         unlistedEnds.merge(partition, one.offset() + 1, Math::max);
       }
@@ -158,7 +158,7 @@ final class Drainer {
     }
 
     private boolean contains(Delivery one) {
-      var partition = new Partition(one.topic(), one.partition());
+      var partition = new Partition(one.storedIn(), one.partition());
       long end = ends.getOrDefault(partition, unlistedEnds.getOrDefault(partition, 0L));
       return !one.isRetained() && one.offset() < end;
     }

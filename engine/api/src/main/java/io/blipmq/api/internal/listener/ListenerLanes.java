@@ -79,7 +79,7 @@ final class ListenerLanes {
     }
     String key = options.order() == ListenOptions.Order.KEY ? delivery.message().keyOrNull() : null;
     long offset = isOrdered(delivery) ? -1 : delivery.offset();
-    return new Name(delivery.topic(), delivery.partition(), key, offset);
+    return new Name(delivery.storedIn(), delivery.partition(), key, offset);
   }
 
   boolean hasRoom() {

@@ -115,7 +115,7 @@ final class OrderedRetries {
   private Delivery retried(Delivery first, int retries) {
     int attempt = first.isRetained() ? 0 : first.attempt() + retries;
     return new Delivery(
-        first.topic(), first.partition(), first.offset(), attempt, first.message(), consumer);
+        first.storedIn(), first.partition(), first.offset(), attempt, first.message(), consumer);
   }
 
   /** Waits, and gives the retry a new ack deadline; false if the listener ends first. */

@@ -21,7 +21,7 @@ public final class OwnSettlements {
           listeners.accepted(one -> inOnePartition(one, last) && one.offset() <= last.offset());
       case Settlement.Commit(String topic, int partition, long offset) ->
           listeners.accepted(one ->
-              (topic.isEmpty() || topic.equals(one.topic()))
+              (topic.isEmpty() || topic.equals(one.storedIn()) || topic.equals(one.topic()))
                   && (partition == Settlement.Commit.ONLY || partition == one.partition())
                   && one.offset() < offset);
     }

@@ -57,7 +57,7 @@ final class PostponedKeys {
 
   private record Key(String topic, int partition, @Nullable String key) {
     Key(Delivery delivery) {
-      this(delivery.topic(), delivery.partition(), delivery.message().keyOrNull());
+      this(delivery.storedIn(), delivery.partition(), delivery.message().keyOrNull());
     }
   }
 

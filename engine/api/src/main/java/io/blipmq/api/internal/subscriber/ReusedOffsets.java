@@ -20,7 +20,12 @@ public final class ReusedOffsets {
 
   private record Place(String topic, int partition, long offset) {
     Place(Delivery delivery) {
-      this(delivery.topic(), delivery.partition(), delivery.offset());
+      this(delivery.storedIn(), delivery.partition(), delivery.offset());
+    }
+
+    /** Returns the same place in the topic that a name has had before a pattern topic took it. */
+    Place in(String name) {
+      return new Place(name, partition, offset);
     }
 
     boolean precedes(Place other) {
@@ -45,7 +50,7 @@ public final class ReusedOffsets {
   private long reusableBelow;
 
   public ReusedOffsets(int prefetch) {
-    capacity = Math.min(MAX_REMEMBERED, 2L * prefetch);
+    capacity = Math.min(MAX_REMEMBERED, 4L * prefetch);
   }
 
   /** Notes that the offsets delivered so far may be given to other messages. */
@@ -56,8 +61,11 @@ public final class ReusedOffsets {
   /** Notes a delivery before the consumer gets it. */
   public void delivered(Delivery delivery) {
     if (delivery.offset() < reusableBelow) {
-      latest.putLast(new Place(delivery), new Fingerprint(delivery.message()));
-      if (latest.size() > capacity) {
+      var place = new Place(delivery);
+      var fingerprint = new Fingerprint(delivery.message());
+      latest.putLast(place, fingerprint);
+      latest.putLast(place.in(delivery.topic()), fingerprint);
+      while (latest.size() > capacity) {
         latest.pollFirstEntry();
       }
     } else if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
@@ -68,7 +76,9 @@ public final class ReusedOffsets {
   /** Forgets a delivery that has been settled. */
   public void settled(Delivery delivery) {
     if (delivery.offset() < reusableBelow) {
-      latest.remove(new Place(delivery));
+      var place = new Place(delivery);
+      latest.remove(place);
+      latest.remove(place.in(delivery.topic()));
     }
   }
 
