@@ -263,7 +263,7 @@ public abstract class StreamConnection extends Connection {
     if (message.size() > limit) {
       String text =
           "a message of %d bytes for %s; the limit is %d"
-              .formatted(message.size(), topic.name(), limit);
+              .formatted(message.size(), topic.nameOf(message), limit);
       answers.refuse(new Answer(0, refused), new BlipException.TooLarge(text));
       return;
     }

@@ -8,6 +8,7 @@ import io.blipmq.api.internal.WildcardHint;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.LiteralTopic;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.connection.StreamConnection;
 import io.netty.buffer.ByteBuf;
@@ -92,7 +93,7 @@ final class FlatBuffersConnection extends StreamConnection {
       BrokerTopic topic = subscribed(text);
       services().broker().mistakes().checkWildcards(text, WildcardHint.LITERAL);
       MessageFeed feed = new MessageFeed(scheduler(), topic.id(), this::subscriptionEnded);
-      subscribe(topic.name(), OPTIONS, feed);
+      subscribe(LiteralTopic.name(text), OPTIONS, feed);
       feed.start();
       feeds.put(text, feed);
     }

@@ -39,19 +39,20 @@ final class Cached implements DeliverySink {
 
   /**
    * Returns the offset of a new subscriber's first message, or the topic's end if the cache is
-   * empty. A topic with several partitions has no cache.
+   * empty. The topic must have one partition.
    *
+   * @param name differs from the topic's own name in a pattern topic
    * @param most the size of the cache
    */
-  static long start(Connection connection, SingleDeliveries singles, BrokerTopic topic, int most) {
+  static long start(Connection connection, SingleDeliveries singles, BrokerTopic topic, String name, int most) {
     long end = topic.endOffset(0);
-    if (most == 0 || topic.partitions().size() > 1) {
+    if (most == 0) {
       return end;
     }
-    long kept = Math.max(topic.firstKept(0), singles.cacheBegin(topic.id()));
+    long kept = Math.max(topic.firstKept(0), singles.cacheBegin(topic.id(), name));
     long oldest = Math.max(kept, end - (long) most * SCAN_FACTOR);
     long inMemory = Math.min(end, Math.max(oldest, topic.firstInMemory(0)));
-    Cached cached = new Cached(singles, topic.name(), end, most);
+    Cached cached = new Cached(singles, name, end, most);
     if (inMemory < end) {
       cached.scan(connection, inMemory);
     }
@@ -61,7 +62,7 @@ final class Cached implements DeliverySink {
             ? Math.max(oldest, inMemory - (most - cached.count))
             : cached.first();
     if (cached.singlesFound) {
-      singles.cacheBegins(topic.id(), start);
+      singles.cacheBegins(topic.id(), name, start);
     }
     return start;
   }

@@ -136,24 +136,24 @@ final class JsonLinesConnection extends StreamConnection {
 
   private void send(Command.Send command) {
     BrokerTopic topic = published(command.topic());
-    long to =
-        command.one() ? singles.choose(topic.name(), places(command)) : SingleDeliveries.NOBODY;
+    String name = topic.isPattern() ? LiteralTopic.name(command.topic()) : topic.name();
+    long to = command.one() ? singles.choose(name, places(command)) : SingleDeliveries.NOBODY;
     publish(
         topic,
-        SendCommand.message(command, to, topic.name()),
+        SendCommand.message(command, to, name),
         refused -> {
           if (refused.isEmpty()) {
             succeed();
           } else {
-            forget(topic, to);
+            forget(name, to);
             fail(refused.get().text());
           }
         });
   }
 
-  private void forget(BrokerTopic topic, long to) {
+  private void forget(String topic, long to) {
     if (to < 0) {
-      singles.take(topic.name(), -to);
+      singles.take(topic, -to);
     }
   }
 
@@ -185,25 +185,22 @@ final class JsonLinesConnection extends StreamConnection {
       scheduler().finish(before);
       leave(before);
     }
-    long end = topic == null ? 0 : topic.endOffset(0);
-    long start = end;
-    if (topic != null && command.cache() && command.lastSeen() < end) {
-      start = Math.min(end, Math.max(cacheStart(topic), command.lastSeen() + 1));
+    if (topic == null || topic.partitions().size() > 1) {
+      feed(command.topic(), name, new StartPosition.Latest(), new TopicFeed.CacheEnd(name, 0));
+    } else {
+      long end = topic.endOffset(0);
+      long start = end;
+      if (command.cache() && command.lastSeen() < end) {
+        long cached = Cached.start(this, singles, topic, name, services().limits().cachedMessages());
+        start = Math.min(end, Math.max(cached, command.lastSeen() + 1));
+      }
+      var cacheEnd = new TopicFeed.CacheEnd(topic.name(), end);
+      feed(command.topic(), name, new StartPosition.Offset(start), cacheEnd);
     }
-    StartPosition from =
-        topic == null || topic.partitions().size() > 1
-            ? new StartPosition.Latest()
-            : new StartPosition.Offset(start);
-    feed(command.topic(), name, from, end);
     succeed();
   }
 
-  private long cacheStart(BrokerTopic topic) {
-    int most = services().limits().cachedMessages();
-    return Cached.start(this, singles, topic, most);
-  }
-
-  private void feed(String text, String topic, StartPosition from, long end) {
+  private void feed(String text, String topic, StartPosition from, TopicFeed.CacheEnd end) {
     // A token takes no message away from other subscribers.
     long number = access().principal().holdsToken() ? SingleDeliveries.NOBODY : singles.join(topic);
     try {

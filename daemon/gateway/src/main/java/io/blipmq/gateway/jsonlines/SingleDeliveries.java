@@ -29,7 +29,7 @@ final class SingleDeliveries {
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, List<Long>> subscribers = new HashMap<>();
   private final Map<String, Set<Long>> waiting = new LinkedHashMap<>();
-  private final Map<Integer, Long> cacheBegins = new LinkedHashMap<>();
+  private final Map<String, Long> cacheBegins = new LinkedHashMap<>();
   private long last;
 
   /** Registers a subscriber of a topic, and returns its number. */
@@ -96,10 +96,10 @@ final class SingleDeliveries {
    * Records the current start of a topic's cache, before single-recipient messages are taken from
    * it. Evicted messages must not return to the cache when that makes room.
    */
-  void cacheBegins(int topic, long offset) {
+  void cacheBegins(int topic, String name, long offset) {
     lock.lock();
     try {
-      cacheBegins.merge(topic, offset, Math::max);
+      cacheBegins.merge(topic + "/" + name, offset, Math::max);
       if (cacheBegins.size() > MAX_TOPICS) {
         cacheBegins.remove(cacheBegins.keySet().iterator().next());
       }
@@ -109,10 +109,10 @@ final class SingleDeliveries {
   }
 
   /** Returns the lowest offset that a topic's cache may include. */
-  long cacheBegin(int topic) {
+  long cacheBegin(int topic, String name) {
     lock.lock();
     try {
-      return cacheBegins.getOrDefault(topic, 0L);
+      return cacheBegins.getOrDefault(topic + "/" + name, 0L);
     } finally {
       lock.unlock();
     }

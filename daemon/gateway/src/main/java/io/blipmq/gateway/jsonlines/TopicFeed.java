@@ -27,7 +27,7 @@ final class TopicFeed extends Feed {
   private final String topic;
   private final SingleDeliveries singles;
   private final long number;
-  private final long end;
+  private final CacheEnd end;
   private final Consumer<BlipException> whenEnded;
 
   /**
@@ -36,9 +36,8 @@ final class TopicFeed extends Feed {
    * @param text the client's name for the topic
    * @param topic the engine's name
    * @param number the subscriber's number in {@link SingleDeliveries}
-   * @param end the first offset of new messages; earlier ones come from the cache
    */
-  TopicFeed(Wiring wiring, String text, String topic, long number, long end) {
+  TopicFeed(Wiring wiring, String text, String topic, long number, CacheEnd end) {
     super(wiring.scheduler());
     this.text = Wtf8.encode(text);
     this.topic = topic;
@@ -47,6 +46,12 @@ final class TopicFeed extends Feed {
     this.end = end;
     this.whenEnded = wiring.whenEnded();
   }
+
+  /**
+   * The first offset of new messages; earlier ones come from the cache. It holds only in the topic
+   * that stored the name then, because a pattern topic may take the name or give it back.
+   */
+  record CacheEnd(String storing, long offset) {}
 
   /** What all feeds of a connection share. */
   record Wiring(
@@ -64,8 +69,8 @@ final class TopicFeed extends Feed {
   protected boolean write(
       ByteBuf out, DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
     boolean one = SendCommand.isForOne(message);
-    boolean mine =
-        one ? isMine(message, offset) : offset >= end || !SendCommand.isUncached(message);
+    boolean isNew = offset >= end.offset() || !cursor.topic().equals(end.storing());
+    boolean mine = one ? isMine(message, isNew) : isNew || !SendCommand.isUncached(message);
     if (mine) {
       int partitions = cursor.partitionCount();
       line(out, message, one, offset * partitions + cursor.partitionIndex());
@@ -73,12 +78,12 @@ final class TopicFeed extends Feed {
     return true;
   }
 
-  private boolean isMine(Message message, long offset) {
+  private boolean isMine(Message message, boolean isNew) {
     if (number == SingleDeliveries.NOBODY) {
       return false;
     }
     long to = SendCommand.recipient(message);
-    return to < 0 ? singles.take(topic, -to) : to == number && offset >= end;
+    return to < 0 ? singles.take(topic, -to) : to == number && isNew;
   }
 
   private void line(ByteBuf out, Message message, boolean one, long index) {
