@@ -15,6 +15,20 @@ const isRecent = (time) => time instanceof Date && Math.abs(Date.now() - time) <
 before(() => server.start());
 after(() => server.close());
 
+test('a message of a pattern topic has its own name', { timeout }, async (context) => {
+  await new Client({ address: server.address, apiKey }).request('PUT', '/topics/names%2F%23', {});
+  const broker = connect(server.address, { apiKey });
+  context.after(() => broker.close());
+  for (const name of ['names/1', 'names/2']) await broker.publish(name, name);
+  for (const group of [undefined, 'g']) {
+    for (const [read, name] of Object.entries({ 'names/#': 'names/1', 'names/2': 'names/2' })) {
+      const message = await (await broker.subscribe(read, { group, start: 'earliest' })).receive();
+      assert.deepEqual([message.topic, message.data], [name, name]);
+      message.ack();
+    }
+  }
+});
+
 test('every reader gets the same time, partition and offset', { timeout }, async (context) => {
   const client = new Client({ address: server.address, apiKey });
   await client.request('PUT', '/topics/places', { partitions: 4 });

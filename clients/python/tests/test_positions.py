@@ -15,6 +15,21 @@ class PositionsTest(BrokerTest):
     def assert_is_recent(self, time):
         self.assertLess(abs(datetime.now(timezone.utc) - time), timedelta(minutes=10))
 
+    def test_a_message_of_a_pattern_topic_has_its_own_name(self):
+        pattern, first, second = (f"{self.name}/{last}" for last in "#12")
+        self.client.request("PUT", path("topics", pattern), {})
+        with blipmq.connect(self.broker.address) as blip:
+            for name in first, second:
+                blip.publish(name, name)
+            for group in None, "g":
+                for read, names in (pattern, [first, second]), (second, [second]):
+                    consumer = blip.subscribe(read, group=group, start="earliest")
+                    for name in names:
+                        message = consumer.receive(PATIENCE)
+                        self.assertEqual((message.topic, message.data), (name, name))
+                        message.ack()
+                    self.assertEqual(message.offset, 1)
+
     def test_every_reader_gets_the_same_time_partition_and_offset(self):
         self.expect_errors("Reject: no")
         self.client.request("PUT", path("topics", self.name), {"partitions": 4})

@@ -138,6 +138,37 @@ final class HttpBookmarksIT {
   }
 
   @Test
+  void aNameInAPatternTopicResumesAmongOthers() {
+    String before = read(ONE + "?after=", "");
+    http.send("PUT", "/api/v1/topics/t%2F%23", "{\"partitions\":2}").expect(200);
+    publish("a", "1");
+    publish("b", "other");
+    publish("a", "2");
+
+    String id = read(ONE, read(ONE, before, "1"), "2");
+    publish("b", "other");
+    publish("a", "3");
+    read("events?" + token("\"t/a\"") + "&from=earliest", "", "1", "2", "3");
+    read(ONE, id, "3");
+    String stream = "/api/v1/topics/t%2Fb/messages?from=earliest";
+    assertThat(http.event(stream, "Accept", "text/event-stream").json().get("topic").asString())
+        .isEqualTo("t/b");
+  }
+
+  @Test
+  void aStreamResumesAcrossTheHandoverOfItsName() {
+    publish("a", "1");
+    publish("a", "2");
+    String id = read(ONE + "?from=earliest", "", "1", "2");
+    http.send("PUT", "/api/v1/topics/t%2F%23", "").expect(200);
+    publish("a", "3");
+    publish("a", "4");
+    publish("a", "5");
+
+    read(ONE, id, "3", "4", "5");
+  }
+
+  @Test
   void theHeaderIsNewerThanTheParameter() {
     String target = ONE + "?after=" + read(ONE + "?after=", "");
     publish("a", "1");

@@ -79,6 +79,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 // style: the protocols' single entry point to the engine; other classes do the work
 /**
@@ -439,6 +440,14 @@ public final class Broker implements AutoCloseable {
   /** Returns the topic of that name; creates none. */
   public Optional<BrokerTopic> findTopic(String name) {
     return Optional.ofNullable(topics.find(name));
+  }
+
+  /** Returns the pattern topic that stores a name or is going to, or null. Wakes no topic. */
+  public @Nullable BrokerTopic claimingPattern(String name) {
+    BrokerTopic pattern = topics.patterns().matching(name);
+    return pattern == null || topics.awake(name).filter(own -> own.heir() == null).isPresent()
+        ? null
+        : pattern;
   }
 
   /** Returns the subscriptions that read a topic, by its name or through a pattern. */

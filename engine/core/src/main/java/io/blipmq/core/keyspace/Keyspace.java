@@ -1,6 +1,8 @@
 package io.blipmq.core.keyspace;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.Caller;
@@ -78,11 +80,12 @@ public final class Keyspace {
   /**
    * Returns a key of any type, which need not exist.
    *
-   * @throws io.blipmq.api.BlipException.NotPermitted unless the caller may publish to it or read it
+   * @throws BlipException.NotPermitted unless the caller may publish to it or read it
    * @throws Postponed if the key has expired, and its deletion has to wait
    */
   public KeyAccess key(Caller caller, String key) {
     checkVisible(caller, key);
+    refuseInPattern(key);
     expirations.expireIfDue(key);
     return new KeyAccess(this, caller, key);
   }
@@ -95,6 +98,7 @@ public final class Keyspace {
     names.forEach(expirations::tryExpire);
     return names.stream()
         .filter(name -> caller.mayRead(name) || caller.mayPublish(name))
+        .filter(name -> !TopicName.isPattern(name) && patternOf(name) == null)
         .map(name -> new KeyAccess(this, caller, name))
         .toList();
   }
@@ -135,6 +139,36 @@ public final class Keyspace {
     if (!caller.mayPublish(key)) {
       caller.checkSubscribe(key);
     }
+  }
+
+  /** Throws if a pattern topic has the key's name. */
+  void refuseInPattern(String key) {
+    BrokerTopic pattern = patternOf(key);
+    if (pattern != null) {
+      throw inPattern(pattern);
+    }
+  }
+
+  /** A list that began during the declaration, or a view, can still be emptied. */
+  private @Nullable BrokerTopic patternOf(String key) {
+    BrokerTopic pattern = broker.claimingPattern(key);
+    return pattern == null || lists.views.has(key) || (lists.isList(key) && broker.hasTopic(key))
+        ? null
+        : pattern;
+  }
+
+  /** Returns a topic that is to become a list or a stream; throws if it is a pattern topic. */
+  static BrokerTopic ofOneKey(BrokerTopic topic) {
+    if (topic.isPattern()) {
+      throw inPattern(topic);
+    }
+    return topic;
+  }
+
+  private static BlipException inPattern(BrokerTopic pattern) {
+    return new BlipException.InvalidRequest(
+        "this key is a name in the pattern topic %s, but a list or stream needs a topic of its own; use another key"
+            .formatted(pattern.name()));
   }
 
   /** Returns the key's topic, or null. */

@@ -11,6 +11,7 @@ import io.blipmq.core.access.TopicList;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Leases;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.registry.PatternRules;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.table.Table;
@@ -31,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * in between stays in the topic, and the next group finds it.
  */
 final class ListQueues extends Timeout {
-  static final String GROUP = "redis";
+  static final String GROUP = PatternRules.REDIS_GROUP;
 
   /** For each list, a payload with some of the letters below. */
-  private static final String TABLE = "redis/lists";
+  private static final String TABLE = PatternRules.REDIS_LISTS;
 
   private static final String NEWEST_FIRST = "L";
   private static final String TEMPORARY = "T";
@@ -100,7 +101,7 @@ final class ListQueues extends Timeout {
 
   /** Makes a topic a list, unless it is one. */
   ListQueue open(BrokerTopic topic) {
-    ListQueue queue = create(topic);
+    ListQueue queue = create(Keyspace.ofOneKey(topic));
     keys.announce(topic.name());
     return queue;
   }

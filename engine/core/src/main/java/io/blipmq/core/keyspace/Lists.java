@@ -268,6 +268,7 @@ public final class Lists {
 
   /** Brings a key up to date at the start of a command, which it may postpone. */
   void prepare(String key) {
+    keys.refuseInPattern(key);
     awaitStored(key);
     keys.expirations.expireIfDue(key);
   }

@@ -164,6 +164,7 @@ public final class Streams {
   }
 
   private @Nullable Stream find(String key) {
+    keys.refuseInPattern(key);
     keys.expirations.tryExpire(key);
     BrokerTopic topic = keys.find(key);
     if (topic == null || !isStream(topic)) {
@@ -288,6 +289,7 @@ public final class Streams {
     if (topic != null && isStream(topic)) {
       return topic;
     }
+    keys.refuseInPattern(key);
     keys.claimForStream(key);
     return stamped(broker.topic(key));
   }
@@ -315,7 +317,7 @@ public final class Streams {
   }
 
   private static BrokerTopic checked(BrokerTopic topic) {
-    if (topic.partitions().size() > 1) {
+    if (Keyspace.ofOneKey(topic).partitions().size() > 1) {
       throw WrongType.partitioned(topic);
     }
     return topic;

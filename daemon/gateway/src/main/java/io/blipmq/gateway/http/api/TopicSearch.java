@@ -2,6 +2,7 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.gateway.http.Query;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -13,10 +14,13 @@ final class TopicSearch {
   static Predicate<String> of(Query query) {
     String text = query.text("search").orElse("");
     if (isValidPattern(text)) {
-      return name -> TopicName.matches(text, name);
+      return name ->
+          TopicName.isPattern(name) ? Patterns.overlap(text, name) : TopicName.matches(text, name);
     }
     String part = text.toLowerCase(Locale.ROOT);
-    return name -> name.toLowerCase(Locale.ROOT).contains(part);
+    return name ->
+        name.toLowerCase(Locale.ROOT).contains(part)
+            || (TopicName.isPattern(name) && TopicName.matches(name, text));
   }
 
   private static boolean isValidPattern(String text) {
