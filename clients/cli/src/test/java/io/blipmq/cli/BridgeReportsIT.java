@@ -161,6 +161,44 @@ final class BridgeReportsIT {
   }
 
   @Test
+  void fetchesTheNamesOfAReplacedBrokersPatternTopic() throws Exception {
+    var got = follow(local, "down/a");
+    connected(local, options).close();
+    hub.replace();
+    hub.broker.topics().create("#", TopicOptions.defaults());
+    long later = System.currentTimeMillis() + 3_600_000;
+    hub.broker.publish("down/a", Message.builder("before").createdMillis(1).build());
+    hub.broker.publish("down/a", Message.builder("stored").createdMillis(later).build());
+    hub.broker.publish("down/a", Message.builder("history").createdMillis(1).build());
+    hub.heal();
+    try (Bridge _ = connected(local, options)) {
+      hub.broker.publish("down/a", "last");
+      await().until(() -> got.contains("last"));
+      assertThat(got).containsExactly("stored", "last");
+    }
+  }
+
+  @Test
+  void namesCrossBetweenPatternTopics() throws Exception {
+    local.topics().create("#", TopicOptions.defaults());
+    hub.broker.topics().create("+/+", TopicOptions.defaults().withPartitions(2));
+    var up = follow(hub.broker, "up/b");
+    var down = follow(local, "down/b");
+    retain(local, "up/state", "on");
+    try (Bridge bridge = connected(local, options)) {
+      for (String name : List.of("a", "b")) {
+        local.publish("up/" + name, Message.builder(name).dedupId("id").build());
+        hub.broker.publish("down/" + name, Message.builder(name).dedupId("id").build());
+      }
+      local.publish("private/b", "stays");
+      assertThat(bridge.flush(LONG)).isTrue();
+      await().until(() -> up.equals(List.of("b")) && down.equals(List.of("b")));
+      assertThat(retained(hub.broker)).containsOnly(Map.entry("up/state", "on"));
+      assertThat(hub.broker.topics().describe("+/+").published()).isEqualTo(5);
+    }
+  }
+
+  @Test
   void reportsFormerAndUnusablePatterns() {
     connected(local, hub.bridge(List.of("up", "sent"), List.of("down", "fetched"))).close();
     var changed = hub.bridge(List.of("up", "$dlq/#", "$own/#"), List.of("down", "$SYS/#"));

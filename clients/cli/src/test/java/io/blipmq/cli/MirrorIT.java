@@ -13,6 +13,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.connectors.bridge.Bridge;
 import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.connectors.bridge.BridgeStats;
@@ -80,6 +81,22 @@ final class MirrorIT {
       await().until(() -> subscriptions().getFirst().inFlight() == 0);
     }
     await().until(() -> subscriptions().isEmpty());
+  }
+
+  @Test
+  void mirrorsTheNamesOfAPatternTopicIntoAnother() throws Exception {
+    source.broker.topics().create("#", TopicOptions.defaults());
+    edge.topics().create("a/+", TopicOptions.defaults());
+    retain(source.broker, "a/state", "on");
+    retain(source.broker, "private", "stays");
+    try (Bridge _ = ready(edge, options)) {
+      var got = follow(edge, "a/1");
+      source.broker.publish("a/2", "other");
+      source.broker.publish("a/1", "own");
+      await().until(() -> got.contains("own"));
+      assertThat(got).containsExactly("own");
+      assertThat(retained(edge)).isEqualTo(Map.of("a/state", "on"));
+    }
   }
 
   private List<SubscriptionStats> subscriptions() {

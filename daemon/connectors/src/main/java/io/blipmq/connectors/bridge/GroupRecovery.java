@@ -9,6 +9,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
 import io.blipmq.connectors.group.ConnectorGroups;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,7 +38,7 @@ final class GroupRecovery {
   private final BridgeState state;
   private final Warnings warnings;
   private final AtomicLong latestMillis = new AtomicLong();
-  private volatile History history = new History(0, 0, Map.of());
+  private volatile History history = new History(0, 0, Map.of(), List.of());
 
   /**
    * The stored messages to skip.
@@ -45,8 +46,22 @@ final class GroupRecovery {
    * @param crossedMillis the latest creation time to skip
    * @param plausibleMillis a later creation time says nothing about the messages behind it
    * @param ends for each partition, the offset from which nothing is skipped
+   * @param patterns the pattern topics among those partitions' topics
    */
-  private record History(long crossedMillis, long plausibleMillis, Map<List<?>, Long> ends) {}
+  private record History(
+      long crossedMillis, long plausibleMillis, Map<List<?>, Long> ends, List<String> patterns) {
+    List<?> partitionOf(Delivery delivery) {
+      List<?> own = List.of(delivery.topic(), delivery.partition());
+      if (!ends.containsKey(own)) {
+        for (String storing : patterns) {
+          if (TopicName.matches(storing, delivery.topic())) {
+            return List.of(storing, delivery.partition());
+          }
+        }
+      }
+      return own;
+    }
+  }
 
   GroupRecovery(String pattern, SubscribeOptions group, BridgeState state, Warnings warnings) {
     this.pattern = pattern;
@@ -63,7 +78,7 @@ final class GroupRecovery {
     // One publisher whose clock is ahead must not make all stored messages look old.
     latestMillis.accumulateAndGet(Math.min(created, System.currentTimeMillis()), Math::max);
     History old = history;
-    List<?> partition = List.of(delivery.topic(), delivery.partition());
+    List<?> partition = old.partitionOf(delivery);
     if (delivery.offset() >= old.ends().getOrDefault(partition, 0L)) {
       return true;
     }
@@ -153,7 +168,9 @@ final class GroupRecovery {
       BlipMQ remote, List<Position> starts, long crossedMillis, long plausibleMillis) {
     Map<List<?>, Long> ends = new ConcurrentHashMap<>();
     starts.forEach(at -> ends.put(List.of(at.topic(), at.partition()), at.end()));
-    history = new History(crossedMillis, plausibleMillis, ends);
+    List<String> patterns =
+        starts.stream().map(Position::topic).filter(TopicName::isPattern).distinct().toList();
+    history = new History(crossedMillis, plausibleMillis, ends, patterns);
     try (Consumer member =
         ConnectorGroups.join(
             remote, pattern, group.from(StartPosition.earliest()), GroupSettings.unchanged())) {

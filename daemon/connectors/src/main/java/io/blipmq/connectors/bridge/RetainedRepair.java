@@ -5,8 +5,10 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
 import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.Waits;
@@ -381,7 +383,7 @@ final class RetainedRepair {
   private boolean groupsHavePassed(String topic, Difference difference) {
     boolean passed = true;
     try {
-      for (SubscriptionStats group : local.topics().describe(topic).subscriptions()) {
+      for (SubscriptionStats group : describeStoring(topic).subscriptions()) {
         if (group.name().equals(options.group()) && options.out().contains(group.pattern())) {
           difference.mayBeLost |= group.dropped() > 0;
           passed &= !group.paused();
@@ -395,6 +397,18 @@ final class RetainedRepair {
       // No message waits in a topic that is gone.
     }
     return passed;
+  }
+
+  /** Describes a name's own topic, or else the pattern topic in which a reader of it would be. */
+  private TopicStats describeStoring(String name) {
+    try {
+      return local.topics().describe(name);
+    } catch (BlipException.TopicNotFound e) {
+      try (var probe = local.subscribe(name, SubscribeOptions.unnamed().withPrefetch(0))) {
+        Position any = probe.positions().stream().findAny().orElseThrow(() -> e);
+        return local.topics().describe(any.topic());
+      }
+    }
   }
 
   /** Stores everything that the next start needs. */

@@ -10,6 +10,8 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.TopicOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -137,6 +139,17 @@ final class RetainedRepairTest {
       assertThat(repairs()).isEmpty();
       local.admin().resume("up/#", "bridge-b");
       assertThat(repairs()).containsExactly("up/a=2");
+    }
+  }
+
+  @Test
+  void aValueInAPatternTopicWaitsForTheGroupToo() throws Exception {
+    local.topics().create("up/in/#", TopicOptions.defaults());
+    try (Consumer group = local.subscribe("up/#", GROUP.from(new StartPosition.Latest()))) {
+      retain(local, "up/in/1", "1");
+      assertThat(repairs()).isEmpty();
+      group.ack(group.receive());
+      assertThat(repairs()).containsExactly("up/in/1=1");
     }
   }
 
