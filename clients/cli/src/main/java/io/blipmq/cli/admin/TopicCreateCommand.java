@@ -23,7 +23,10 @@ import picocli.CommandLine.Parameters;
       "read, plus some history for future groups. With a limit, it keeps that much and",
       "no more, even if some messages are unread.",
       "",
+      "A pattern makes one topic that stores the messages of all matching names.",
+      "",
       "Examples:",
+      "  blipmq topics create 'orders/#' --retain-age 30d",
       "  blipmq topics create orders --partitions 4 --retain-age 7d",
       "  blipmq topics create events --retain-messages 100000 --when-full block",
       "  blipmq topics create prices --ttl 5s --capacity 1000 --overflow drop_oldest"
@@ -31,7 +34,7 @@ import picocli.CommandLine.Parameters;
 public final class TopicCreateCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
-  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic, for example a/b/c.")
+  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic, such as a/b/c, or a pattern, such as a/#.")
   private String topic = "";
 
   @Option(

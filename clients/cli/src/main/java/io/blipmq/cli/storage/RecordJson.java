@@ -51,7 +51,7 @@ final class RecordJson {
     line.name("messages").beginArray();
     for (Message message : messages) {
       line.beginObject();
-      message(message, line);
+      named(message, line);
       line.name("payload_bytes").value(message.size());
       payload(message, format, line);
       line.endObject();
@@ -70,6 +70,15 @@ final class RecordJson {
                       : Base64.getEncoder()
                           .encodeToString(Arrays.copyOfRange(array, start, start + length))));
     }
+  }
+
+  /** Like {@link #message}, and begins with the message's name in a pattern topic. */
+  static void named(Message message, JsonWriter line) {
+    String name = message.nameOrNull();
+    if (name != null) {
+      line.name("topic").value(name);
+    }
+    message(message, line);
   }
 
   /** Writes all fields of a message except its payload. */

@@ -5,6 +5,7 @@ import io.blipmq.api.internal.Printable;
 import io.blipmq.journal.tool.FoundRecord;
 import io.blipmq.journal.tool.RecordDescription;
 import io.blipmq.wire.JsonWriter;
+import java.util.List;
 import java.util.Locale;
 
 /** Formats a journal record as a line of text, plus one for each message if payloads are shown. */
@@ -16,7 +17,9 @@ final class RecordPrinter {
   }
 
   String of(FoundRecord found, RecordDescription record) {
-    String summary = Printable.of(record.summary());
+    List<String> names = record.messageNames();
+    String to = names.isEmpty() ? "" : ", to " + String.join(", ", names);
+    String summary = Printable.of(record.summary() + to);
     var text =
         new StringBuilder(
             String.format(Locale.ROOT, "%8d  %-19s  %s%n", found.id(), record.type(), summary));
@@ -32,7 +35,7 @@ final class RecordPrinter {
   private String message(Message message) {
     var line = new JsonWriter();
     line.beginObject();
-    RecordJson.message(message, line);
+    RecordJson.named(message, line);
     RecordJson.payload(message, format, line);
     return line.endObject().toString();
   }

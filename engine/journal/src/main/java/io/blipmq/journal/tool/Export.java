@@ -3,6 +3,7 @@ package io.blipmq.journal.tool;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
+import java.util.Objects;
 
 /** Passes the messages of scanned records to a {@link MessageVisitor}. Not thread-safe. */
 final class Export implements ScanVisitor {
@@ -32,12 +33,13 @@ final class Export implements ScanVisitor {
   }
 
   private boolean show(int topic, int partition, long firstOffset, List<Message> messages) {
-    String name = wanted(topic);
-    for (int i = 0; !name.isEmpty() && i < messages.size(); i++) {
+    for (int i = 0; i < messages.size(); i++) {
+      String name = wanted(topic, messages.get(i));
       long offset = firstOffset + i;
       boolean shown =
-          !state.isPurged(topic, partition, offset)
-              && (!unsettledOnly || state.isUnsettled(topic, partition, offset));
+          !name.isEmpty()
+              && !state.isPurged(topic, partition, offset)
+              && (!unsettledOnly || state.isUnsettled(name, topic, partition, offset));
       if (shown && !visitor.message(name, partition, offset, messages.get(i))) {
         return false;
       }
@@ -46,19 +48,19 @@ final class Export implements ScanVisitor {
   }
 
   private boolean delayed(LogRecord.Delay delay) {
-    String name = wanted(delay.topic());
+    String name = wanted(delay.topic(), delay.message());
     boolean shown =
         !name.isEmpty()
-            && (!unsettledOnly || state.isUnsettled(delay.topic(), 0, Long.MAX_VALUE))
+            && (!unsettledOnly || state.isUnsettled(name, delay.topic(), 0, Long.MAX_VALUE))
             && state.takeDelayed(delay.delayed());
     return !shown || visitor.delayed(name, delay.dueMillis(), delay.message());
   }
 
-  /** Returns the topic's name, or an empty string if its messages are not wanted. */
-  private String wanted(int topic) {
+  /** Returns the name that a message was published to, or an empty string if it is not wanted. */
+  private String wanted(int topic, Message message) {
     return topic == LogRecord.Publish.ERRORS
         ? ""
-        : state.liveTopic(topic).filter(visitor::wants).orElse("");
+        : state.liveTopic(topic).map(own -> Objects.requireNonNullElse(message.nameOrNull(), own)).filter(visitor::wants).orElse("");
   }
 
   @Override

@@ -132,11 +132,10 @@ final class LogState {
   }
 
   /**
-   * Returns whether one of the group's subscriptions reads the topic and has not settled the
+   * Returns whether one of the group's subscriptions reads the name and has not settled the
    * offset.
    */
-  boolean isUnsettled(int topic, int partition, long offset) {
-    String name = topic(topic).orElse("");
+  boolean isUnsettled(String name, int topic, int partition, long offset) {
     for (var subscription : open.entrySet()) {
       SettledRanges ranges = settled.get(new Place(subscription.getKey(), topic, partition));
       boolean reads =

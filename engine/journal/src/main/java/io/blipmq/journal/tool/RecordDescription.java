@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Describes a record for people and for programs: its type, a summary, its fields and its messages.
@@ -311,6 +312,11 @@ public final class RecordDescription {
   /** Returns the name of the topic that it is about, if any. */
   public Optional<String> topic() {
     return Optional.ofNullable((String) fields.get("topic"));
+  }
+
+  /** Returns the names of its messages, if a pattern topic stores them. */
+  public List<String> messageNames() {
+    return messages.stream().flatMap(one -> Stream.ofNullable(one.nameOrNull())).distinct().toList();
   }
 
   /** Returns the published messages that it holds. */
