@@ -23,6 +23,7 @@ import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.TotalLag;
 import io.blipmq.core.explain.EngineView;
 import io.blipmq.core.explain.Explainer;
+import io.blipmq.core.explain.NameCheck;
 import io.blipmq.core.explain.ScheduleCheck;
 import io.blipmq.core.explain.UnreadTopicCheck;
 import io.blipmq.core.port.Environment;
@@ -166,7 +167,8 @@ public final class Broker implements AutoCloseable {
                 services,
                 needs,
                 registry.deadLetters(),
-                this::memoryStats));
+                this::memoryStats,
+                registry.tables().table(Tables.RETAINED).entries()));
 
     this.scheduler = new Scheduler(services, registry.tables(), this::topicOfSchedule);
     this.checkpoint = new Checkpoint(registry);
@@ -223,6 +225,7 @@ public final class Broker implements AutoCloseable {
     ExpiryRow.guardAll(table(ExpiryRow.TABLE), this::findTopic);
     explainer.add(new ScheduleCheck(scheduler, services));
     explainer.add(new UnreadTopicCheck(explainer.engine(), scheduler, table(Tables.RETAINED)));
+    explainer.add(new NameCheck(registry));
     registry.expiry().start();
     if (recovered.records() > 0 || (journaled() && !services.environment().manual())) {
       maintenance.start();

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.registry.MemoryStats;
@@ -7,6 +8,7 @@ import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -25,6 +27,7 @@ import java.util.function.Supplier;
  * @param needs names the group or topic that holds most of the log
  * @param deadLetters knows which dead letters are pending
  * @param memory finds out who holds the memory
+ * @param retained the retained values, by name
  */
 public record EngineView(
     Collection<BrokerTopic> topics,
@@ -37,4 +40,5 @@ public record EngineView(
     EngineServices services,
     LogNeeds needs,
     PendingDeadLetters deadLetters,
-    Supplier<MemoryStats> memory) {}
+    Supplier<MemoryStats> memory,
+    Map<String, Message> retained) {}

@@ -30,6 +30,7 @@ record MemoryExplainer(EngineView engine) {
     List<User> users = new ArrayList<>();
     Map<Subscription, Long> unread = new HashMap<>();
     Map<PartitionReader, Long> messageBytes = new HashMap<>();
+    Map<String, Long> byName = HeavyPrefix.retainedBytes(engine);
     for (BrokerTopic topic : engine.topics()) {
       long bytes = 0;
       boolean awaited = false;
@@ -47,6 +48,7 @@ record MemoryExplainer(EngineView engine) {
         }
       }
       long all = bytes;
+      byName.merge(topic.name(), all, Long::sum);
       boolean hasBacklog = awaited;
       users.add(new User(all, () -> topic(topic, all, hasBacklog)));
     }
@@ -58,6 +60,9 @@ record MemoryExplainer(EngineView engine) {
               + new SubscriptionReport(subscription).unreadBytesInTails(messageBytes);
       users.add(new User(behind, () -> backlog(subscription, behind)));
     }
+    HeavyPrefix.of(byName)
+        .filter(heavy -> heavy.names() > MAX_SUMMARIZED)
+        .ifPresent(heavy -> users.add(new User(heavy.bytes(), () -> prefix(heavy))));
     List<Finding> found = new ArrayList<>();
     found.add(all(engine.memory().get()));
     users.stream()
@@ -108,6 +113,14 @@ record MemoryExplainer(EngineView engine) {
                 Amounts.bytes(stats.heldBytes(Holder.OTHER)),
                 Amounts.bytes(history)),
         "");
+  }
+
+  private static Finding prefix(HeavyPrefix heavy) {
+    return finding(
+        "memory-of-prefix",
+        heavy.text(),
+        "That is most of the memory of all messages and retained values.",
+        "To limit them together, store them in one pattern topic with a retention.");
   }
 
   private static Finding backlog(Subscription subscription, long bytes) {

@@ -2,6 +2,7 @@ package io.blipmq.core.explain;
 
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.memory.StateBudget;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -54,17 +55,23 @@ record StateCheck(EngineView engine) {
   /** Names the holders of much state. */
   private String holders(StateBudget budget) {
     StringBuilder text = new StringBuilder();
-    engine
-        .memory()
-        .get()
-        .crowd()
-        .ifPresent(crowd ->
+    var crowded = engine.memory().get().crowd();
+    crowded.ifPresent(crowd ->
             text.append(
                 " There are %s like %s+, so new ones are refused first."
                     .formatted(Amounts.count(crowd.topics(), "topic"), crowd.prefix())));
     long much = budget.usedBytes() / 10;
     if (budget.retainedBytes() > much) {
       text.append(" Retained messages use %s.".formatted(Amounts.bytes(budget.retainedBytes())));
+    }
+    Optional<HeavyPrefix> heavy =
+        budget.retainedBytes() > much
+            ? HeavyPrefix.of(HeavyPrefix.retainedBytes(engine))
+            : Optional.empty();
+    heavy.ifPresent(one -> text.append(" Of those, ").append(one.text()).append('.'));
+    if (crowded.isPresent() || heavy.isPresent()) {
+      // A subscription that follows these topics is not the cause.
+      return text.toString();
     }
     Subscription widest = null;
     long most = 0;

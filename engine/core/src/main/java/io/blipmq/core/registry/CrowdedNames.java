@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A name branches off from the existing names at one of its levels. It is <i>crowded</i> if a
  * thousand others branch off there.
  */
-final class CrowdedNames {
-  private static final int MIN_SIBLINGS = 1_000;
+public final class CrowdedNames {
+  /** The number of branches that make a crowd. */
+  public static final int MIN_SIBLINGS = 1_000;
 
   /** Counting is slow, so a crowded prefix is believed for this long. */
   private static final long BELIEVED_NANOS = 1_000_000_000;
@@ -26,18 +28,23 @@ final class CrowdedNames {
   private @Nullable String last;
   private long countedNanos;
 
-  CrowdedNames(Registry registry) {
+  public CrowdedNames(Registry registry) {
     this.registry = registry;
   }
 
   /** Visits all names, and returns the crowd with the most branches. Any thread. */
   Optional<Crowd> largest() {
+    return largest(_ -> true);
+  }
+
+  /** Like {@link #largest()}, among the topics that pass a test. */
+  public Optional<Crowd> largest(Predicate<TopicEntry> counted) {
     // Names are sorted, so only the prefixes of the current name can gain branches.
     Map<String, Integer> branches = new HashMap<>();
     String largest = null;
     int most = MIN_SIBLINGS - 1;
     String previous = "";
-    for (Iterator<TopicEntry> all = registry.topics().entries("", "", false).iterator();
+    for (Iterator<TopicEntry> all = registry.topics().entries("", "", false).filter(counted).iterator();
         all.hasNext(); ) {
       String name = all.next().name();
       String prefix = parent(name);
@@ -53,7 +60,7 @@ final class CrowdedNames {
       previous = name;
     }
     return Optional.ofNullable(largest)
-        .map(prefix -> new Crowd(prefix, registry.topics().entries(prefix, "", false).count()));
+        .map(prefix -> new Crowd(prefix, registry.topics().entries(prefix, "", false).filter(counted).count()));
   }
 
   /** Refuses a crowded name once the state has reached its reserve. */

@@ -455,7 +455,7 @@ class TopicExpiryTest {
   void explainAndHealthSayThatStateIsFull() {
     assertThatThrownBy(() -> useOnce(5_000, QoS.AT_LEAST_ONCE))
         .isInstanceOf(BlipException.QueueFull.class);
-    assertThat(findings()).containsExactly("state-full");
+    assertThat(findings()).containsExactly("state-full", "topic-crowd");
     assertThat(engine.broker.stateProblem()).isPresent();
 
     pass(Duration.ofDays(8));
