@@ -34,7 +34,10 @@ import picocli.CommandLine.Parameters;
 public final class TopicCreateCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
-  @Parameters(index = "0", paramLabel = "<topic>", description = "The topic, such as a/b/c, or a pattern, such as a/#.")
+  @Parameters(
+      index = "0",
+      paramLabel = "<topic>",
+      description = "The topic, such as a/b/c, or a pattern, such as a/#.")
   private String topic = "";
 
   @Option(

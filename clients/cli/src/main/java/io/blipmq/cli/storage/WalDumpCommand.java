@@ -109,7 +109,9 @@ public final class WalDumpCommand implements Callable<Integer> {
     public boolean record(FoundRecord found, Names names) {
       var record = new RecordDescription(found.content(), names);
       if ((type == null || record.type() == type)
-          && (topic == null || record.topic().equals(Optional.of(topic)) || record.messageNames().contains(topic))) {
+          && (topic == null
+              || record.topic().equals(Optional.of(topic))
+              || record.messageNames().contains(topic))) {
         if (blipmq.json()) {
           out.print(json.of(found, record));
         } else {

@@ -44,7 +44,8 @@ final class Cached implements DeliverySink {
    * @param name differs from the topic's own name in a pattern topic
    * @param most the size of the cache
    */
-  static long start(Connection connection, SingleDeliveries singles, BrokerTopic topic, String name, int most) {
+  static long start(
+      Connection connection, SingleDeliveries singles, BrokerTopic topic, String name, int most) {
     long end = topic.endOffset(0);
     if (most == 0) {
       return end;

@@ -191,7 +191,8 @@ final class JsonLinesConnection extends StreamConnection {
       long end = topic.endOffset(0);
       long start = end;
       if (command.cache() && command.lastSeen() < end) {
-        long cached = Cached.start(this, singles, topic, name, services().limits().cachedMessages());
+        long cached =
+            Cached.start(this, singles, topic, name, services().limits().cachedMessages());
         start = Math.min(end, Math.max(cached, command.lastSeen() + 1));
       }
       var cacheEnd = new TopicFeed.CacheEnd(topic.name(), end);

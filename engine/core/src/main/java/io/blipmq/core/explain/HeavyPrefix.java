@@ -31,7 +31,8 @@ record HeavyPrefix(String prefix, long names, long bytes) {
       }
     });
     return branches.entrySet().stream()
-        .map(one -> new HeavyPrefix(one.getKey(), one.getValue().getCount(), one.getValue().getSum()))
+        .map(one ->
+            new HeavyPrefix(one.getKey(), one.getValue().getCount(), one.getValue().getSum()))
         .filter(one -> one.bytes > half && one.names > 1)
         .findAny();
   }

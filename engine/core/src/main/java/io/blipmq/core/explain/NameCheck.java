@@ -98,7 +98,8 @@ public final class NameCheck implements Check {
         || Math.abs(topics - last.topics) > topics / 10
         || now - last.nanos >= BELIEVED_NANOS) {
       Optional<Crowd> largest = new CrowdedNames(registry).largest(this::couldMove);
-      last = new Count(now, topics, patterns, largest.filter(this::mayDeclare).map(NameCheck::advice));
+      last =
+          new Count(now, topics, patterns, largest.filter(this::mayDeclare).map(NameCheck::advice));
     }
     return last.finding;
   }

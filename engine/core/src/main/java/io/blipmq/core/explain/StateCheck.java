@@ -57,9 +57,9 @@ record StateCheck(EngineView engine) {
     StringBuilder text = new StringBuilder();
     var crowded = engine.memory().get().crowd();
     crowded.ifPresent(crowd ->
-            text.append(
-                " There are %s like %s+, so new ones are refused first."
-                    .formatted(Amounts.count(crowd.topics(), "topic"), crowd.prefix())));
+        text.append(
+            " There are %s like %s+, so new ones are refused first."
+                .formatted(Amounts.count(crowd.topics(), "topic"), crowd.prefix())));
     long much = budget.usedBytes() / 10;
     if (budget.retainedBytes() > much) {
       text.append(" Retained messages use %s.".formatted(Amounts.bytes(budget.retainedBytes())));

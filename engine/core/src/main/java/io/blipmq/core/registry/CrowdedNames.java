@@ -44,7 +44,8 @@ public final class CrowdedNames {
     String largest = null;
     int most = MIN_SIBLINGS - 1;
     String previous = "";
-    for (Iterator<TopicEntry> all = registry.topics().entries("", "", false).filter(counted).iterator();
+    for (Iterator<TopicEntry> all =
+            registry.topics().entries("", "", false).filter(counted).iterator();
         all.hasNext(); ) {
       String name = all.next().name();
       String prefix = parent(name);
@@ -60,7 +61,9 @@ public final class CrowdedNames {
       previous = name;
     }
     return Optional.ofNullable(largest)
-        .map(prefix -> new Crowd(prefix, registry.topics().entries(prefix, "", false).filter(counted).count()));
+        .map(prefix ->
+            new Crowd(
+                prefix, registry.topics().entries(prefix, "", false).filter(counted).count()));
   }
 
   /** Refuses a crowded name once the state has reached its reserve. */

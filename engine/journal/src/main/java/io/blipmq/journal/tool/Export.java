@@ -60,7 +60,11 @@ final class Export implements ScanVisitor {
   private String wanted(int topic, Message message) {
     return topic == LogRecord.Publish.ERRORS
         ? ""
-        : state.liveTopic(topic).map(own -> Objects.requireNonNullElse(message.nameOrNull(), own)).filter(visitor::wants).orElse("");
+        : state
+            .liveTopic(topic)
+            .map(own -> Objects.requireNonNullElse(message.nameOrNull(), own))
+            .filter(visitor::wants)
+            .orElse("");
   }
 
   @Override

@@ -132,8 +132,7 @@ final class LogState {
   }
 
   /**
-   * Returns whether one of the group's subscriptions reads the name and has not settled the
-   * offset.
+   * Returns whether one of the group's subscriptions reads the name and has not settled the offset.
    */
   boolean isUnsettled(String name, int topic, int partition, long offset) {
     for (var subscription : open.entrySet()) {

@@ -316,7 +316,10 @@ public final class RecordDescription {
 
   /** Returns the names of its messages, if a pattern topic stores them. */
   public List<String> messageNames() {
-    return messages.stream().flatMap(one -> Stream.ofNullable(one.nameOrNull())).distinct().toList();
+    return messages.stream()
+        .flatMap(one -> Stream.ofNullable(one.nameOrNull()))
+        .distinct()
+        .toList();
   }
 
   /** Returns the published messages that it holds. */
