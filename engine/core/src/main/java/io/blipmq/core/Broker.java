@@ -73,6 +73,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -161,7 +162,9 @@ public final class Broker implements AutoCloseable {
                 topics::count,
                 topics::countWithIds,
                 subscriptions.all(),
-                topics::require,
+                name ->
+                    Objects.requireNonNullElseGet(
+                        topics.findStoring(name), () -> topics.require(name)),
                 topics::awake,
                 subscriptions::reading,
                 services,

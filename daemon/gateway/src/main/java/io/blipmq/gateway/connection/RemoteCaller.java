@@ -112,6 +112,11 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public boolean maySubscribe(String pattern) {
+    return access.subscribes(pattern);
+  }
+
+  @Override
   public boolean mayRead(String topic) {
     return access.reads(topic);
   }

@@ -11,7 +11,7 @@ public final class Patterns {
 
   /** Returns whether some topic matches both patterns. */
   public static boolean overlap(String one, String other) {
-    if (one.startsWith("$") != other.startsWith("$")) {
+    if (one.startsWith("$") != other.startsWith("$") || endDifferently(one, other)) {
       return false;
     }
     String[] a = one.split("/", -1);
@@ -28,6 +28,13 @@ public final class Patterns {
       }
     }
     return true;
+  }
+
+  /** Also tells apart the shared dead-letter topics, whose group may follow a {@code #}. */
+  private static boolean endDifferently(String one, String other) {
+    String left = one.substring(one.lastIndexOf('/') + 1);
+    String right = other.substring(other.lastIndexOf('/') + 1);
+    return !left.equals(right) && !hasWildcard(left) && !hasWildcard(right);
   }
 
   /** Returns whether the wider pattern matches every name that the other one matches. */

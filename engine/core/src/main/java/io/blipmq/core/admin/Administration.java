@@ -44,6 +44,7 @@ import io.blipmq.core.explain.Report;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.ClusterLevel;
+import io.blipmq.core.registry.PatternRules;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.StreamRetention;
@@ -149,19 +150,37 @@ public final class Administration
     refuseOwn(name);
     boolean created =
         registry.locked(() -> {
-          BrokerTopic existing = registry.topics().find(name);
+          BrokerTopic existing = withOptions(name, options);
           if (existing == null) {
             registry.make(name, options, TopicOrigin.DECLARED);
-          } else if (!existing.options().equals(StreamRetention.applied(existing, options))) {
-            throw new BlipException.Conflict(
-                "topic %s already exists with different options: %s; alter it, or delete it first"
-                    .formatted(name, Previews.differences(existing.options(), options)));
           } else if (existing.origin() != TopicOrigin.DECLARED) {
             registry.topics().alter(existing, options);
           }
           return existing == null;
         });
     topicChanged(created, "topic.created", name, Map.of());
+  }
+
+  /** Returns the topics that {@link #create} would take over, or throws its refusal. */
+  public Takeover previewCreate(String name, TopicOptions options) {
+    caller.checkManage();
+    refuseOwn(name);
+    BrokerTopic existing = withOptions(name, options);
+    if (existing == null || existing.heir() != null) {
+      new PatternRules(registry).checkDeclaration(name);
+    }
+    return Takeover.of(registry, name);
+  }
+
+  /** Returns a topic, or null if there is none; throws if it has other options. */
+  private @Nullable BrokerTopic withOptions(String name, TopicOptions options) {
+    BrokerTopic topic = registry.topics().find(name);
+    if (topic != null && !topic.options().equals(StreamRetention.applied(topic, options))) {
+      throw new BlipException.Conflict(
+          "topic %s already exists with different options: %s; alter it, or delete it first"
+              .formatted(name, Previews.differences(topic.options(), options)));
+    }
+    return topic;
   }
 
   @Override
@@ -253,10 +272,8 @@ public final class Administration
       return values.clear(topic.name());
     }
     boolean any = false;
-    for (String name : values.matching(topic.name(), "").map(Map.Entry::getKey).toList()) {
-      if (registry.topics().patternOf(name) != null) {
-        any |= values.clear(name);
-      }
+    for (String name : DeletionScope.retainedNames(registry, topic).toList()) {
+      any |= values.clear(name);
     }
     return any;
   }
@@ -346,10 +363,8 @@ public final class Administration
       return page;
     }
     LogThread.checkMayWait();
-    RetainedBacklog backlog = new RetainedBacklog(registry, reader.positions());
-    return page.stream()
-        .map(one -> Map.entry(one.getKey(), backlog.valueBefore(one.getKey())))
-        .toList();
+    return new RetainedBacklog(registry, reader.positions())
+        .valuesBefore(page.stream().map(Map.Entry::getKey).toList());
   }
 
   @Override
@@ -764,11 +779,12 @@ public final class Administration
     caller.checkWatch();
     if (query.key().isPresent()
         && !caller.mayManage()
-        && query.topic().filter(caller::mayRead).isEmpty()) {
+        && query.topic().filter(this::seesKeys).isEmpty()) {
       // Otherwise a search would reveal the keys that the list hides.
       caller.checkSubscribe(query.topic().orElse("#"));
     }
-    String topic = query.topic().map(registry.topics()::require).map(BrokerTopic::name).orElse("");
+    query.topic().ifPresent(names -> NamedTopics.require(registry, names));
+    String topic = query.topic().orElse("");
     long after = query.afterDue().toEpochMilli();
     return collect(
         registry
@@ -854,9 +870,9 @@ public final class Administration
   public long cancelDelayed(String topic, String key) {
     caller.checkManage();
     LogThread.checkMayWait();
-    String name = registry.topics().require(topic).name();
+    var _ = NamedTopics.require(registry, topic);
     try (var delays = new CanceledDelays(registry)) {
-      return counted("delayed.cancelled", topic, "key", key, delays.cancelAll(name, key));
+      return counted("delayed.cancelled", topic, "key", key, delays.cancelAll(topic, key));
     }
   }
 
@@ -901,7 +917,7 @@ public final class Administration
 
   /** Whether the caller may see the keys of a topic's messages; watching is not enough. */
   public boolean seesKeys(String topic) {
-    return caller.mayRead(topic) || caller.mayManage();
+    return caller.mayManage() || NamedTopics.mayRead(caller, topic);
   }
 
   @Override
@@ -939,8 +955,8 @@ public final class Administration
   public Optional<String> newestJob(String topic, String key) {
     caller.checkSubscribe(topic);
     LogThread.checkMayWait();
-    BrokerTopic jobs = registry.topics().require(topic);
-    return new KeySearch(registry, shared.explainer().finder(), jobs, key)
+    BrokerTopic jobs = NamedTopics.require(registry, topic);
+    return new KeySearch(registry, shared.explainer().finder(), jobs, topic, key)
         .newestJob(caller.mayWatch())
         .map(JobId::text);
   }

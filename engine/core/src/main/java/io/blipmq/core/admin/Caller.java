@@ -33,6 +33,16 @@ public interface Caller {
     checkSubscribe(pattern);
   }
 
+  /** Returns whether {@link #checkSubscribe} would pass. */
+  default boolean maySubscribe(String pattern) {
+    try {
+      checkSubscribe(pattern);
+      return true;
+    } catch (BlipException.NotPermitted e) {
+      return false;
+    }
+  }
+
   /** Throws unless the caller may publish to a topic. */
   void checkPublish(String topic);
 

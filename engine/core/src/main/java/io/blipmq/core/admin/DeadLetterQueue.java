@@ -16,7 +16,9 @@ import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -84,11 +86,9 @@ final class DeadLetterQueue {
   }
 
   long count() {
-    return count(end());
-  }
-
-  private long count(long end) {
-    return pending.count(partition, partition.firstKept(), end);
+    return source.isPart()
+        ? count(DeadLetterSelection.all())
+        : pending.count(partition, partition.firstKept(), end());
   }
 
   /** Visits the pending dead letters, the oldest first. */
@@ -100,6 +100,7 @@ final class DeadLetterQueue {
   static boolean isAll(Source source, DeadLetterSelection selection) {
     return selection.offsets().isEmpty()
         && selection.filter().isEmpty()
+        && !source.isPart()
         && !DeadLetters.isHashed(source.topic(), source.group());
   }
 
@@ -186,19 +187,19 @@ final class DeadLetterQueue {
    * @throws BlipException.QueueFull if the topic or the group has no room for the next message
    */
   void resend(DeadLetterSelection selection, DeadLetterBatch.Turn turn) {
-    String topic = source.topic();
     String group = source.group();
-    // Whatever refuses the request comes first, because the next step can create the topic.
-    List<Subscription> readers = requireReaders(registry, source);
-    BrokerTopic target = registry.topic(topic);
-    ResendRoom room = new ResendRoom(registry.services(), readers);
-    // Clients let a scan correct only the messages that are marked as values. Groups get no scan.
-    boolean scans = !readers.stream().allMatch(Subscription::named);
-    boolean[] anyOutdated = {false};
+    Set<String> rescanned = new HashSet<>();
     MessageScan.Visitor resend =
         (offset, letter) -> {
           turn.awaitCopy();
-          new PurgedJobs(registry).forgetCopy(target, DeadLetters.jobId(letter), group);
+          String topic =
+              letters.isPattern() ? DeadLetters.origin(letters.nameOf(letter)) : source.topic();
+          // Whatever refuses the request comes first, because the next step can create the topic.
+          List<Subscription> readers = requireReaders(registry, topic, group);
+          BrokerTopic target = registry.topic(topic);
+          // Clients let a scan correct only messages that are marked as values. Groups get no scan.
+          boolean scans = !readers.stream().allMatch(Subscription::named);
+          new PurgedJobs(registry).forgetCopy(target, topic, DeadLetters.jobId(letter), group);
           boolean outdated = isOutdated(topic, letter);
           Message copy =
               target.label(
@@ -206,21 +207,21 @@ final class DeadLetterQueue {
                   DeadLetters.back(
                       letter, offset, group, registry.services().millis(), outdated && !scans));
           Partition to = target.partition(copy, Routing.byKey());
-          room.await(to, copy);
+          new ResendRoom(registry.services(), readers).await(to, copy);
           turn.publish(to, copy, offset);
           if (RetainedTopics.isChange(letter)) {
             // A newer value may come while it waits for room.
             turn.awaitCopy();
-            anyOutdated[0] |= outdated || isOutdated(topic, letter);
+            if (scans && (outdated || isOutdated(topic, letter))) {
+              rescanned.add(topic);
+            }
           }
           return true;
         };
     try {
       scan(selection, end(), resend);
     } finally {
-      if (anyOutdated[0] && scans) {
-        ClientAdministration.rescan(registry, topic);
-      }
+      rescanned.forEach(topic -> ClientAdministration.rescan(registry, topic));
     }
   }
 
@@ -230,9 +231,7 @@ final class DeadLetterQueue {
   }
 
   /** Returns the subscriptions that a resend is for; throws if they are gone. */
-  static List<Subscription> requireReaders(Registry registry, Source source) {
-    String topic = source.topic();
-    String group = source.group();
+  static List<Subscription> requireReaders(Registry registry, String topic, String group) {
     List<Subscription> readers =
         registry.subscriptions().reading(topic).stream()
             .filter(reader -> DeadLetters.owner(reader).equals(group))
@@ -244,7 +243,7 @@ final class DeadLetterQueue {
               + " reads topic "
               + topic
               + ", so its dead letters cannot be resent; subscribe first, or read topic "
-              + source.name());
+              + DeadLetters.topic(topic, group));
     }
     return readers;
   }

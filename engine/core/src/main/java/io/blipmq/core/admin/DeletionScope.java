@@ -9,6 +9,7 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.table.Tables;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -32,7 +33,15 @@ public final class DeletionScope {
 
   private final long messages;
 
+  private final long retained;
+
   private DeletionScope(Stream<String> subjects, Stream<String> ends, long messages) {
+    this(subjects, ends, messages, 0);
+  }
+
+  private DeletionScope(
+      Stream<String> subjects, Stream<String> ends, long messages, long retained) {
+    this.retained = retained;
     this.subjects = checksum(subjects);
     this.ends = checksum(ends);
     this.messages = messages;
@@ -46,11 +55,31 @@ public final class DeletionScope {
             .map(DeletionScope::identity)
             .sorted();
     long delayed = topic.delayed();
-    long retained = registry.tables().table(Tables.RETAINED).get(name) == null ? 0 : 1;
+    long retained = retainedNames(registry, topic).count();
     return new DeletionScope(
         Stream.concat(Stream.of(topic.serial() + " " + name), groups),
         Stream.of(ends(topic), Long.toString(delayed == 0 ? 0 : registry.delayed().lastOf(topic))),
-        Previews.purge(topic, List.of()).messages() + delayed + retained);
+        Previews.purge(topic, List.of()).messages() + delayed + retained,
+        retained);
+  }
+
+  /** Lazily returns the names that a topic stores, and that have a retained value. */
+  static Stream<String> retainedNames(Registry registry, BrokerTopic topic) {
+    if (!topic.isPattern()) {
+      return Stream.of(topic.name())
+          .filter(name -> registry.tables().table(Tables.RETAINED).get(name) != null);
+    }
+    return registry
+        .tables()
+        .retained()
+        .matching(topic.name(), "")
+        .map(Map.Entry::getKey)
+        .filter(name -> registry.topics().patternOf(name) != null);
+  }
+
+  /** Returns how many retained values the deletion would take. */
+  public long retained() {
+    return retained;
   }
 
   static DeletionScope ofGroup(Registry registry, Subscription group) {

@@ -55,7 +55,10 @@ final class GroupDeadLetters {
   GroupDeadLetters(
       Registry registry, String pattern, String group, DeadLetterSelection selection, long bound) {
     this.registry = registry;
-    this.isPattern = TopicName.isPattern(pattern);
+    // The dead letters in a shared topic have its offsets.
+    this.isPattern =
+        TopicName.isPattern(pattern)
+            && (selection.offsets().isEmpty() || topics().storing(pattern, group).isEmpty());
     this.selection = selection;
     this.bound = bound;
     var ignored = MessageFilter.parse(selection.filter());
@@ -64,7 +67,7 @@ final class GroupDeadLetters {
           "each topic of %s numbers its own dead letters; name their topic, or use a filter"
               .formatted(pattern));
     }
-    this.pattern = isPattern ? TopicName.checkPattern(pattern) : pattern;
+    this.pattern = TopicName.isPattern(pattern) ? TopicName.checkPattern(pattern) : pattern;
     this.group = group;
     this.lastSerial = registry.locked(registry.topics().numbering().topics()::last);
     if (!isPattern) {
@@ -79,11 +82,11 @@ final class GroupDeadLetters {
     return registry.deadLetters().topics();
   }
 
-  private static Source ofTopic(Registry registry, String topic, String group) {
+  private static NumberedTopic ofTopic(Registry registry, String topic, String group) {
     return registry
         .deadLetters()
         .topics()
-        .find(topic, group)
+        .storing(topic, group)
         .orElseThrow(() ->
             new BlipException.TopicNotFound(
                 "there are no dead letters of group " + group + " of topic " + topic));
@@ -100,7 +103,7 @@ final class GroupDeadLetters {
   /** Returns the bound that spares the dead letters that are yet to come. */
   static long nextBound(Registry registry, String pattern, String group) {
     if (!TopicName.isPattern(pattern)) {
-      NumberedTopic letters = ofTopic(registry, pattern, group).letters();
+      NumberedTopic letters = ofTopic(registry, pattern, group);
       return letters instanceof BrokerTopic awake
           ? awake.partitions().getFirst().visible()
           : letters.endOffset();
@@ -144,7 +147,7 @@ final class GroupDeadLetters {
 
   /** Throws {@link BlipException.SubscriptionNotFound} unless the group reads all the topics. */
   GroupDeadLetters requireReaders() {
-    sources().forEach(one -> DeadLetterQueue.requireReaders(registry, one));
+    sources().forEach(one -> DeadLetterQueue.requireReaders(registry, one.topic(), group));
     return this;
   }
 

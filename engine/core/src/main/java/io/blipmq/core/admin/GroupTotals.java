@@ -36,6 +36,10 @@ public record GroupTotals(SubscriptionStats stats, int topics, DeadLetterTotals 
 
   private static boolean matchesAny(Registry registry, Subscription group, String prefix) {
     String pattern = group.pattern();
+    if (registry.topics().patterns().overlapping(pattern).stream()
+        .anyMatch(topic -> topic.name().startsWith(prefix))) {
+      return true;
+    }
     return TopicName.isPattern(pattern)
         && prefix.startsWith(pattern.split("[+#]", -1)[0])
         && registry

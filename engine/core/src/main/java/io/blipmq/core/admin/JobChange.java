@@ -10,6 +10,7 @@ import io.blipmq.core.delivery.JobControl;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.delivery.status.MessageStatus;
+import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.search.MessageFinder;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +40,19 @@ record JobChange(
   private record Place(Partition partition, long offset) {}
 
   Cancellation cancel(LongPredicate cancelDelayed) {
+    return onJob(job -> job.cancelAwake(cancelDelayed));
+  }
+
+  /** Runs an action on the job under its own name, while its topic is awake. */
+  private <T> T onJob(Function<JobChange, T> action) {
     caller.checkSubscribe(topic);
-    return registry.topics().resting().holding(topic, () -> cancelAwake(cancelDelayed));
+    LogThread.checkMayWait();
+    var job = new JobChange(registry, finder, caller, search().name(), id, group);
+    return registry.topics().resting().holding(topic, () -> action.apply(job));
+  }
+
+  private JobSearch search() {
+    return new JobSearch(registry, finder, topic, id);
   }
 
   private Cancellation cancelAwake(LongPredicate cancelDelayed) {
@@ -56,7 +69,7 @@ record JobChange(
   }
 
   private boolean hasRunInAnotherGroup() {
-    List<Subscription> groups = new JobSearch(registry, finder, id).groups(topic, group);
+    List<Subscription> groups = search().groups(topic, group);
     var lookup = new JobLookup(registry, finder, caller, topic, id, (partition, offset) -> {});
     return groups.size() > 1
         && groups.stream()
@@ -72,15 +85,8 @@ record JobChange(
   }
 
   boolean retry(LongPredicate deliverDelayed) {
-    caller.checkSubscribe(topic);
-    return registry
-        .topics()
-        .resting()
-        .holding(
-            topic,
-            () ->
-                change(
-                    "job.retried", deliverDelayed, true, (job, message) -> job.retryNow(), false));
+    return onJob(
+        one -> one.change("job.retried", deliverDelayed, true, (job, _) -> job.retryNow(), false));
   }
 
   /** Returns the greatest result of any group, once the log has stored the changes. */
@@ -111,7 +117,7 @@ record JobChange(
             "job " + id.text() + " is just becoming due; repeat the request");
       }
     }
-    List<Subscription> groups = new JobSearch(registry, finder, id).groups(topic, group);
+    List<Subscription> groups = search().groups(topic, group);
     if (groups.isEmpty()) {
       throw group.isEmpty()
           ? new BlipException.SubscriptionNotFound(
@@ -153,8 +159,8 @@ record JobChange(
   }
 
   private Optional<DelayedMessages.Waiting> delayed() {
-    BrokerTopic jobs = registry.topics().require(topic);
-    var search = new JobSearch(registry, finder, id);
+    BrokerTopic jobs = NamedTopics.require(registry, topic);
+    var search = search();
     Optional<DelayedMessages.Waiting> found = Optional.empty();
     for (JobSearch.Match match : JobSearch.Match.values()) {
       if (found.isEmpty() && match != JobSearch.Match.STAMPED) {

@@ -17,8 +17,10 @@ import io.blipmq.core.delivery.WorkerProcesses;
 import io.blipmq.core.delivery.attempt.Failure;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.search.MessageFinder;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import java.time.Duration;
 import java.time.Instant;
@@ -140,7 +142,6 @@ final class JobListing {
 
   private Row row(int state, ActiveJobs.Entry entry) {
     Partition partition = entry.partition();
-    String topic = partition.topic().name();
     var failure = lastFailure(entry);
     Optional<Message> message =
         Optional.ofNullable(entry.message())
@@ -150,8 +151,10 @@ final class JobListing {
     if (message.filter(one -> active.hasEnded(entry, one)).isPresent()) {
       return new Row(place, Optional.empty());
     }
+    String topic = message.map(partition.topic()::nameOf).orElse(partition.topic().name());
+    boolean reads = message.isPresent() ? caller.mayRead(topic) : mayRead(partition);
     // A whole id can contain a hash of the payload.
-    Optional<Message> readable = message.filter(ignored -> caller.mayRead(topic));
+    Optional<Message> readable = message.filter(_ -> reads);
     String id =
         readable
             .map(one -> JobId.of(one, partition.index(), entry.offset()).text())
@@ -161,11 +164,11 @@ final class JobListing {
             .map(last ->
                 entry
                     .status()
-                    .withLastError(error(entry, last), Instant.ofEpochMilli(last.timeMillis())))
+                    .withLastError(error(reads, last), Instant.ofEpochMilli(last.timeMillis())))
             .orElse(entry.status());
     Optional<String> worker =
         status.state() == State.RUNNING
-            ? Optional.of(name(entry.worker(), entry.peer(), caller.mayRead(topic)))
+            ? Optional.of(name(entry.worker(), entry.peer(), reads))
             : Optional.empty();
     ListedJob job =
         ListedJob.of(
@@ -181,9 +184,11 @@ final class JobListing {
   private List<Row> scheduled(Place after, int max) {
     Map<String, Partition> byTopic = new HashMap<>();
     for (Partition partition : partitions) {
-      String topic = partition.topic().name();
-      if (partition.index() == 0 && partition.topic().delayed() > 0 && caller.mayRead(topic)) {
-        byTopic.put(topic, partition);
+      BrokerTopic topic = partition.topic();
+      if (partition.index() == 0
+          && topic.delayed() > 0
+          && (topic.isPattern() || mayRead(partition))) {
+        byTopic.put(topic.name(), partition);
       }
     }
     if (byTopic.isEmpty()) {
@@ -193,10 +198,10 @@ final class JobListing {
         .delayed()
         .list(byTopic.keySet(), after.major(), after.minor(), max)
         .map(one -> {
-          Partition partition = Objects.requireNonNull(byTopic.get(one.topic()));
+          Partition partition = Objects.requireNonNull(byTopic.get(one.storedIn()));
           return new Row(
               new Place(after.state(), one.dueMillis(), one.id()),
-              active.wants(partition, one.message())
+              active.wants(partition, one.message()) && caller.mayRead(one.topic())
                   ? Optional.of(scheduledJob(one))
                   : Optional.empty());
         })
@@ -239,7 +244,10 @@ final class JobListing {
   private Map<String, Integer> errors(List<ActiveJobs.Entry> retries) {
     var reads =
         retries.stream()
-            .map(entry -> lastFailure(entry).thenApply(last -> last.map(one -> error(entry, one))))
+            .map(entry -> {
+              boolean readable = mayRead(entry.partition());
+              return lastFailure(entry).thenApply(last -> last.map(one -> error(readable, one)));
+            })
             .toList();
     Map<String, Integer> counts = new TreeMap<>();
     reads.forEach(
@@ -252,13 +260,20 @@ final class JobListing {
   }
 
   /** A worker's error can quote the payload. */
-  private String error(ActiveJobs.Entry entry, Failure failure) {
-    boolean visible = caller.seesPayloads() && caller.mayRead(entry.partition().topic().name());
+  private String error(boolean reads, Failure failure) {
+    boolean visible = caller.seesPayloads() && reads;
     return visible && !failure.detail().isEmpty() ? failure.detail() : failure.cause();
   }
 
+  /** Returns whether the caller may read all names that the group reads in a partition. */
+  private boolean mayRead(Partition partition) {
+    String topic = partition.topic().name();
+    return NamedTopics.mayRead(
+        caller, group.pattern().isEmpty() ? topic : StoredNames.common(group.pattern(), topic));
+  }
+
   private Map<String, Integer> workers() {
-    boolean reads = partitions.stream().anyMatch(one -> caller.mayRead(one.topic().name()));
+    boolean reads = partitions.stream().anyMatch(this::mayRead);
     Map<String, Integer> held = new TreeMap<>();
     WorkerProcesses.of(group)
         .forEach(

@@ -6,6 +6,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.api.internal.Reasons;
 import io.blipmq.core.admin.JobSearch.Match;
 import io.blipmq.core.delivery.Cursor;
@@ -24,6 +25,7 @@ import io.blipmq.core.search.MessageFinder.Kind;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -32,6 +34,7 @@ import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
+// style: every fact from which a status can follow, in the order of their precedence
 /**
  * Reads one job's status from stored facts: the delayed messages, the groups' positions and
  * outcomes, the dead letters and the replies. The answer therefore holds after a restart. For
@@ -66,14 +69,22 @@ record JobLookup(
   /** Returns the status in one group, or in all groups if the name is empty. */
   JobStatus status(String group) {
     // A search by fingerprint would let a caller who only watches confirm a guessed payload.
-    if (!caller.mayRead(topic) && !(caller.mayWatch() && id.hasPosition())) {
-      caller.checkPublish(topic);
+    if (!(caller.mayWatch() && id.hasPosition())) {
+      if (Patterns.hasWildcard(topic)) {
+        caller.checkSubscribe(topic);
+      } else if (!caller.mayRead(topic)) {
+        caller.checkPublish(topic);
+      }
+    }
+    LogThread.checkMayWait();
+    String name = search().name();
+    if (!name.equals(topic)) {
+      return new JobLookup(registry, finder, caller, name, id, located).status(group);
     }
     if (!group.isEmpty() && !seesAllGroups()) {
       caller.checkGroup(group);
     }
-    LogThread.checkMayWait();
-    BrokerTopic jobs = registry.topics().find(topic);
+    BrokerTopic jobs = NamedTopics.find(registry, topic);
     if (jobs == null) {
       return withResult(unknown("there is no topic " + topic), null);
     }
@@ -82,7 +93,7 @@ record JobLookup(
 
   /** A publisher follows its job through whichever groups run it. */
   private boolean seesAllGroups() {
-    return caller.mayPublish(topic) || caller.mayWatch();
+    return (!Patterns.hasWildcard(topic) && caller.mayPublish(topic)) || caller.mayWatch();
   }
 
   private List<Subscription> groups(String name) {
@@ -97,13 +108,23 @@ record JobLookup(
       return missing(jobs, group, "the topic has no message at this position");
     }
     Partition partition = jobs.partitions().get(id.partition());
-    Message message = MessageFinder.at(partition, id.offset()).map(Found::message).orElse(null);
+    Message message = search().at(partition, id.offset()).orElse(null);
     // An id that is older than all messages of the partition belongs to a deleted topic.
     boolean older = id.createdMillis() != 0 && id.createdMillis() < partition.earliestMillis();
     boolean excluded =
         id.createdMillis() != 0 && partition.recovery().excludes(id.offset(), id.createdMillis());
-    if (excluded || (message == null ? older : !search().isAtPosition(jobs, message))) {
+    if (excluded || (message == null ? older : !isJob(jobs, message))) {
       return missing(jobs, group, "another message has taken this position");
+    }
+    // An outcome has no name, so it may be that of a job which the caller must not see.
+    if (message == null
+        && jobs.isPattern()
+        && !caller.mayWatch()
+        && !NamedTopics.mayRead(caller, jobs.name())) {
+      return slowest(
+              groups(group).stream()
+                  .flatMap(one -> dead(one, partition, id.offset(), null, true).stream()))
+          .orElseGet(() -> missing(jobs, group, "it is no longer stored"));
     }
     JobStatus status = stored(partition, id.offset(), message, group);
     // A dead letter has the message, but an outcome has only the offset.
@@ -119,13 +140,17 @@ record JobLookup(
         : status;
   }
 
+  private boolean isJob(BrokerTopic jobs, Message message) {
+    return StoredNames.matches(topic, message) && search().isAtPosition(jobs, message);
+  }
+
   private boolean isAheadOfClock() {
     EngineClock clock = registry.services().clock();
     return id.createdMillis() > clock.millis() + (clock.hasJumped() ? 0 : MAX_AHEAD_MILLIS);
   }
 
   private JobSearch search() {
-    return new JobSearch(registry, finder, id);
+    return new JobSearch(registry, finder, topic, id);
   }
 
   /**
@@ -161,7 +186,7 @@ record JobLookup(
       return JobStatus.of(State.DROPPED).withDetail(Reasons.CANCELED);
     }
     return new PurgedJobs(registry)
-        .position(jobs, id)
+        .position(jobs, topic, id)
         .filter(at -> at.offset() < jobs.partitions().get(at.partition()).purged())
         .map(at -> stored(jobs.partitions().get(at.partition()), at.offset(), null, group))
         .orElseGet(() -> missing(jobs, group, "it was cancelled, or is no longer stored"));
@@ -183,7 +208,9 @@ record JobLookup(
 
   private JobStatus stored(
       Partition partition, long offset, @Nullable Message message, String group) {
-    located.accept(partition, offset);
+    if (message != null || !partition.topic().isPattern()) {
+      located.accept(partition, offset);
+    }
     List<Subscription> groups = groups(group);
     JobStatus status =
         slowest(
@@ -345,7 +372,7 @@ record JobLookup(
   }
 
   private @Nullable BrokerTopic letters(Subscription group) {
-    return registry.topics().find(DeadLetters.topic(topic, DeadLetters.owner(group)));
+    return NamedTopics.find(registry, DeadLetters.topic(topic, DeadLetters.owner(group)));
   }
 
   /** Derives the status from the message's dead letter, or from the copy if that was resent. */
@@ -360,7 +387,8 @@ record JobLookup(
     Found letter =
         Optional.ofNullable(letters(group))
             .map(letters -> letters.partitions().getFirst())
-            .flatMap(all -> finder.deadLetter(all, DeadLetters.owner(group), partition, offset))
+            .flatMap(
+                all -> finder.deadLetter(all, DeadLetters.owner(group), topic, partition, offset))
             .filter(found ->
                 message == null
                     ? search().isAtPosition(jobs, found.message())
@@ -412,7 +440,7 @@ record JobLookup(
   /** A copy that a worker held during the purge may be done; any other was dropped. */
   private Optional<JobStatus> purgedCopy(Subscription group, BrokerTopic jobs, String jobId) {
     return new PurgedJobs(registry)
-        .positionOfCopy(jobs, jobId, group.name())
+        .positionOfCopy(jobs, topic, jobId, group.name())
         .filter(at -> at.offset() < jobs.partitions().get(at.partition()).purged())
         .flatMap(
             at -> inGroup(group, jobs.partitions().get(at.partition()), at.offset(), null, false))
@@ -455,9 +483,13 @@ record JobLookup(
   /** A worker's error can quote the job, so only readers of the group or the result see it. */
   private boolean seesError(Subscription group) {
     return caller.seesPayloads()
-        && ((caller.mayRead(topic) && caller.mayUseGroup(group.name()))
-            || caller.mayRead(DeadLetters.topic(topic, DeadLetters.owner(group)))
-            || caller.mayRead(KeptResults.topic(topic)));
+        && ((mayRead(topic) && caller.mayUseGroup(group.name()))
+            || mayRead(DeadLetters.topic(topic, DeadLetters.owner(group)))
+            || mayRead(KeptResults.topic(topic)));
+  }
+
+  private boolean mayRead(String names) {
+    return NamedTopics.mayRead(caller, names);
   }
 
   private JobStatus dead(Subscription group, Found letter) {

@@ -3,6 +3,7 @@ package io.blipmq.core.admin;
 import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.KeptLeases;
 import io.blipmq.core.delivery.Subscription;
@@ -18,6 +19,8 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.ResultTokens;
+import io.blipmq.core.topic.StoredNames;
+import io.blipmq.core.topic.delay.DelayedMessages;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +38,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Jobs that use one deduplication id, each after the window of the last, have the same
  * fingerprint. Their creation times tell them apart.
+ *
+ * @param topic the job's name; the messages of a pattern topic's other names are never found
  */
-record JobSearch(Registry registry, MessageFinder finder, JobId id) {
+record JobSearch(Registry registry, MessageFinder finder, String topic, JobId id) {
   /** Clients set creation times, so a result can look this much older than its job. */
   private static final long CLOCK_SKEW_MILLIS = 3_600_000;
 
@@ -85,6 +91,7 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
 
   private boolean isOriginal(Message message, long waitedMillis, Match match) {
     if (message.headers().getOrNull(Publication.ONLY_FOR) != null
+        || !StoredNames.matches(topic, message)
         || (JobId.fingerprint(message) != id.fingerprint()
             && JobId.alias(message) != id.fingerprint())) {
       return false;
@@ -228,8 +235,9 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
         .max(Comparator.comparingLong(found -> found.message().createdMillis()));
   }
 
-  private List<Found> newestOfEach(BrokerTopic in, Kind kind, long hash, Predicate<Message> test) {
-    List<Subscription> groups = groups(in.name(), "");
+  private List<Found> newestOfEach(BrokerTopic in, Kind kind, long hash, Predicate<Message> also) {
+    List<Subscription> groups = groups(in.isPattern() ? topic : in.name(), "");
+    Predicate<Message> test = message -> StoredNames.matches(topic, message) && also.test(message);
     return in.partitions().stream()
         .flatMap(partition ->
             finder
@@ -241,6 +249,36 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
                         message -> kind.hash().applyAsLong(message) == hash && test.test(message)))
                 .stream())
         .toList();
+  }
+
+  /** Returns the message at a position. In a pattern topic, even a held one must show its name. */
+  Optional<Message> at(Partition partition, long offset) {
+    Optional<Message> stored = MessageFinder.at(partition, offset).map(Found::message);
+    return stored.isPresent() || !partition.topic().isPattern()
+        ? stored
+        : groups(topic, "").stream()
+            .flatMap(
+                group -> Stream.ofNullable(heldBefore(group, partition, offset + 1).get(offset)))
+            .findAny();
+  }
+
+  /** Returns the job's name if {@link #topic} is a pattern and has the job; otherwise the topic. */
+  String name() {
+    BrokerTopic jobs = Patterns.hasWildcard(topic) ? NamedTopics.find(registry, topic) : null;
+    if (jobs == null || id.partition() >= jobs.partitions().size()) {
+      return topic;
+    }
+    Optional<Message> job =
+        id.hasPosition()
+            ? at(jobs.partitions().get(id.partition()), id.offset())
+            : registry
+                .delayed()
+                .candidates(jobs, id)
+                .map(DelayedMessages.Waiting::message)
+                .filter(one -> isWaitingOriginal(one, Match.SAME_TIME))
+                .findFirst()
+                .or(() -> original(jobs, Kind.JOB, Match.SAME_TIME).map(Found::message));
+    return job.filter(one -> StoredNames.matches(topic, one)).map(jobs::nameOf).orElse(topic);
   }
 
   /** A worker can hold a message that was purged, or has left a topic without a journal. */

@@ -11,6 +11,7 @@ import io.blipmq.core.search.MessageFinder.Found;
 import io.blipmq.core.search.MessageFinder.Kind;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +25,8 @@ import java.util.stream.Stream;
  * Finds a topic's jobs by their key, including those that the journal keeps only because they are
  * unsettled. For threads that may wait for the log.
  */
-record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, String key) {
+record KeySearch(
+    Registry registry, MessageFinder finder, BrokerTopic topic, String names, String key) {
   private static final Comparator<Found> BY_AGE =
       Comparator.comparingLong(found -> found.message().createdMillis());
 
@@ -35,7 +37,9 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
   Optional<JobId> newestJob(boolean includesDelayed) {
     var named = new RecentEntries(registry, "jobs/named");
     String name =
-        topic.serial() + "/" + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
+        NamedTopics.key(topic, names)
+            + "/"
+            + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     Optional<JobId> before = named.get(name).map(JobId::parse);
     List<Subscription> groups = groups();
     Optional<JobId> stored =
@@ -54,7 +58,7 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
       // The journal keeps its order, so no cancellation that follows outlasts this entry.
       var ignored = named.put(name, newest.get().text());
     }
-    return newest.filter(id -> !new CanceledDelays(registry).contains(topic.name(), id));
+    return newest.filter(id -> !new CanceledDelays(registry).contains(names, id));
   }
 
   /** Within a partition, offsets tell the order better than the publishers' clocks. */
@@ -67,7 +71,7 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
   private Optional<JobId> newestDelayed() {
     return registry
         .delayed()
-        .list(topic.name(), key, -1, -1, Integer.MAX_VALUE)
+        .list(names, key, -1, -1, Integer.MAX_VALUE)
         .map(CanceledDelays::id)
         .reduce((first, next) -> next.createdMillis() >= first.createdMillis() ? next : first);
   }
@@ -132,10 +136,12 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
   }
 
   private boolean matches(Message message) {
-    return key.equals(message.keyOrNull()) && !topic.isExpired(message);
+    return key.equals(message.keyOrNull())
+        && StoredNames.matches(names, message)
+        && !topic.isExpired(message);
   }
 
   private List<Subscription> groups() {
-    return JobSearch.groups(registry, topic.name(), "");
+    return JobSearch.groups(registry, names, "");
   }
 }

@@ -14,7 +14,9 @@ import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.search.Searched;
 import io.blipmq.core.search.Waiters;
 import io.blipmq.core.search.Watch;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +79,10 @@ public final class Lookups {
 
   /** Runs {@link Watch#poll} as this caller. May wait for the log. */
   public void poll(Watch watch, BiPredicate<String, LookupResult> sink) {
-    watch.poll(this::resolve, sink);
+    watch.poll(
+        this::resolve,
+        name -> registry.topics().awakeStoring(name).map(BrokerTopic::name).orElse(name),
+        sink);
   }
 
   /** Polls a watch for one job; returns the job's status if it has ended. May wait for the log. */
@@ -148,12 +153,13 @@ public final class Lookups {
   private Optional<LookupResult> newest(Lookup.OfKey wanted, Searched searched) {
     caller.checkSubscribe(TopicName.check(wanted.topic()));
     Predicate<Message> filter = MessageFilter.parse(wanted.filter());
-    return Optional.ofNullable(registry.topics().find(wanted.topic()))
+    Predicate<Message> own = one -> StoredNames.matches(wanted.topic(), one) && filter.test(one);
+    return Optional.ofNullable(registry.topics().findStoring(wanted.topic()))
         .flatMap(topic ->
             finder
-                .withKey(topic, wanted.from(), wanted.key(), filter, searched)
+                .withKey(topic, wanted.from(), wanted.key(), own, searched)
                 .or(() ->
-                    new KeySearch(registry, finder, topic, wanted.key())
+                    new KeySearch(registry, finder, topic, wanted.topic(), wanted.key())
                         .unsettledBeforeHistory(wanted.from())
                         .filter(found -> filter.test(found.message()))))
         .map(found ->

@@ -33,16 +33,13 @@ final class NamedTopics {
     return found == null ? registry.topics().require(names) : found;
   }
 
+  /** Begins a table's keys for a name. A topic that is created again inherits no entries. */
+  static String key(BrokerTopic topic, String name) {
+    return topic.serial() + (topic.isPattern() ? "/" + name + "/#" : "");
+  }
+
   /** Like {@link Caller#mayRead}, but a pattern needs the permission for all its names. */
   static boolean mayRead(Caller caller, String names) {
-    if (!Patterns.hasWildcard(names)) {
-      return caller.mayRead(names);
-    }
-    try {
-      caller.checkSubscribe(names);
-      return true;
-    } catch (BlipException.NotPermitted e) {
-      return false;
-    }
+    return Patterns.hasWildcard(names) ? caller.maySubscribe(names) : caller.mayRead(names);
   }
 }

@@ -1,18 +1,22 @@
 package io.blipmq.core.admin;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Purge;
 import io.blipmq.api.SeekPlan;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.delivery.Positions;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.status.SeekPreview;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,8 +72,8 @@ final class Previews {
                       subscription
                           .positions()
                           .preview(partition, offset(subscription, partition, to));
-                  previews.add(preview);
-                  from.add(firstCreated(partition, preview.to()));
+                  previews.add(ofOwnNames(subscription, partition, preview));
+                  from.add(firstCreated(subscription, partition, preview.to()));
                 }
               });
     }
@@ -96,14 +100,48 @@ final class Previews {
         : MessageBrowser.offset(partition, to);
   }
 
-  private static Optional<Instant> firstCreated(Partition partition, long offset) {
+  /** A group that reads only some names has settled the messages of the others, or will. */
+  private static SeekPreview ofOwnNames(Subscription group, Partition partition, SeekPreview all) {
+    BrokerTopic topic = partition.topic();
+    if (!topic.isPattern() || Patterns.covers(group.pattern(), topic.name())) {
+      return all;
+    }
+    long[] again = {0};
+    long[] skipped = {0};
+    Positions positions = group.positions();
+    var _ =
+        MessageScan.run(
+            partition,
+            all.skipped() == 0 ? all.to() : positions.committed(partition),
+            all.again() == 0 ? all.to() : partition.visible(),
+            (offset, message) -> {
+              if (reads(group, partition, message)) {
+                long unsettled = positions.unsettled(partition, offset, offset + 1);
+                skipped[0] += offset < all.to() ? unsettled : 0;
+                again[0] += offset >= Math.max(all.to(), partition.firstKept()) ? 1 - unsettled : 0;
+              }
+              return true;
+            });
+    return new SeekPreview(all.to(), again[0], skipped[0]);
+  }
+
+  private static boolean reads(Subscription group, Partition partition, Message message) {
+    return group.pattern().isEmpty()
+        ? group.positions().position(partition, partition.topic().nameOf(message)) >= 0
+        : StoredNames.matches(group.pattern(), message);
+  }
+
+  private static Optional<Instant> firstCreated(
+      Subscription group, Partition partition, long offset) {
     List<Instant> first = new ArrayList<>(1);
     var ignored =
         MessageScan.run(
             partition,
             offset,
             partition.visible(),
-            (at, message) -> !first.add(Instant.ofEpochMilli(message.createdMillis())));
+            (at, message) ->
+                !reads(group, partition, message)
+                    || !first.add(Instant.ofEpochMilli(message.createdMillis())));
     return first.stream().findFirst();
   }
 

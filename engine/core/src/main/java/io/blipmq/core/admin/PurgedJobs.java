@@ -33,19 +33,19 @@ record PurgedJobs(Registry registry) {
   private static final String COPY = "copy-1/";
 
   /** Returns the position of a job, as an id. */
-  Optional<JobId> position(BrokerTopic topic, JobId id) {
-    return entries().get(name(topic, id)).map(JobId::parse);
+  Optional<JobId> position(BrokerTopic topic, String of, JobId id) {
+    return entries().get(name(topic, of, id)).map(JobId::parse);
   }
 
   /** Returns the position of a job's copy that a group had not settled at the purge. */
-  Optional<JobId> positionOfCopy(BrokerTopic topic, String jobId, String group) {
-    String name = nameOfCopy(topic, jobId, group);
+  Optional<JobId> positionOfCopy(BrokerTopic topic, String of, String jobId, String group) {
+    String name = nameOfCopy(topic, of, jobId, group);
     return entries().get(COPY + name).or(() -> entries().get(name)).map(JobId::parse);
   }
 
   /** Forgets a purged copy, because the job is resent again. */
-  void forgetCopy(BrokerTopic topic, String jobId, String group) {
-    String name = nameOfCopy(topic, jobId, group);
+  void forgetCopy(BrokerTopic topic, String of, String jobId, String group) {
+    String name = nameOfCopy(topic, of, jobId, group);
     entries().remove(COPY + name);
     entries().remove(name);
   }
@@ -91,9 +91,12 @@ record PurgedJobs(Registry registry) {
   private static @Nullable String nameToNote(
       Partition partition, long offset, Message message, List<Subscription> groups) {
     BrokerTopic topic = partition.topic();
+    String of = topic.nameOf(message);
     String group = message.headers().getOrNull(Publication.ONLY_FOR);
     if (group == null) {
-      return message.isDelayed() ? name(topic, JobId.of(message, partition.index(), offset)) : null;
+      return message.isDelayed()
+          ? name(topic, of, JobId.of(message, partition.index(), offset))
+          : null;
     }
     String jobId = message.headers().getOrNull(JobId.HEADER);
     boolean unsettled =
@@ -104,17 +107,16 @@ record PurgedJobs(Registry registry) {
                 !(status instanceof MessageStatus.Acknowledged
                     || status instanceof MessageStatus.Passed));
     return jobId != null && jobId.length() <= MAX_ID_LENGTH && unsettled
-        ? COPY + nameOfCopy(topic, jobId, group)
+        ? COPY + nameOfCopy(topic, of, jobId, group)
         : null;
   }
 
-  private static String nameOfCopy(BrokerTopic topic, String jobId, String group) {
-    return topic.serial() + "/" + jobId + "/" + group;
+  private static String nameOfCopy(BrokerTopic topic, String of, String jobId, String group) {
+    return NamedTopics.key(topic, of) + "/" + jobId + "/" + group;
   }
 
-  /** A topic that is created again has another serial, so it does not inherit the entries. */
-  private static String name(BrokerTopic topic, JobId id) {
-    return topic.serial() + "/" + id.text();
+  private static String name(BrokerTopic topic, String of, JobId id) {
+    return NamedTopics.key(topic, of) + "/" + id.text();
   }
 
   private RecentEntries entries() {

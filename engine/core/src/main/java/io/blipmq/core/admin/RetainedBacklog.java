@@ -7,6 +7,10 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Tells the retained values that predate a group's backlog from those that the group will deliver.
@@ -15,32 +19,41 @@ import io.blipmq.core.topic.Partition;
 record RetainedBacklog(Registry registry, Positions group) {
   private static final Message NONE = Message.of("");
 
-  /** Returns a topic's value, or an empty message if a retained one waits for the group. */
-  Message valueBefore(String name) {
+  /** Returns each topic's value, or an empty message if a retained one waits for the group. */
+  List<Map.Entry<String, Message>> valuesBefore(List<String> names) {
     // Read first: a confirmed value is in its topic already, so the search cannot miss it.
-    Message value = registry.tables().retained().value(name).confirmed();
-    BrokerTopic topic = registry.topics().find(name);
-    boolean waits = topic != null && topic.partitions().stream().anyMatch(this::holdsRetained);
-    return value == null || waits ? NONE : value;
+    Map<String, Message> values = new LinkedHashMap<>();
+    for (String name : names) {
+      Message value = registry.tables().retained().value(name).confirmed();
+      values.put(name, value == null ? NONE : value);
+    }
+    names.stream()
+        .flatMap(name -> Stream.ofNullable(registry.topics().findStoring(name)))
+        .distinct()
+        .flatMap(topic -> topic.partitions().stream())
+        .forEach(partition -> clearWaiting(partition, values));
+    return values.entrySet().stream().map(Map.Entry::copyOf).toList();
   }
 
-  private boolean holdsRetained(Partition partition) {
+  private void clearWaiting(Partition partition, Map<String, Message> values) {
     if (group.position(partition) < 0) {
-      return false;
+      return;
     }
-    boolean[] found = {false};
+    BrokerTopic topic = partition.topic();
     var ignored =
         MessageScan.run(
             partition,
             group.committed(partition),
             Long.MAX_VALUE,
             (offset, message) -> {
-              found[0] =
+              boolean waits =
                   RetainedTopics.isChange(message)
-                      && !partition.topic().isExpired(message)
+                      && !topic.isExpired(message)
                       && group.unsettled(partition, offset, offset + 1) > 0;
-              return !found[0];
+              if (waits) {
+                values.replace(topic.nameOf(message), NONE);
+              }
+              return !waits || topic.isPattern();
             });
-    return found[0];
   }
 }

@@ -145,7 +145,9 @@ public record ActiveJobs(Subscription group) {
   public boolean wants(Partition partition, Message message) {
     return group.lock.call(() -> {
       Cursor cursor = group.cursor(partition);
-      return cursor != null && group.wants(cursor, message);
+      return cursor != null
+          && cursor.readsNameOf(partition.visible(), message)
+          && group.wants(cursor, message);
     });
   }
 }

@@ -29,9 +29,11 @@ record DeadLetterWrite(UnackedMessage entry, CompletableFuture<Void> stored)
             cause,
             detail,
             subscription.services().environment().wall().instant());
-    String topic = DeadLetters.topic(name, owner);
+    Message named = letter.named(DeadLetters.topic(name, owner));
+    String topic =
+        DeadLetters.topic(DeadLetters.sharing(subscription, cursor.brokerTopic(), name), owner);
     var write = new DeadLetterWrite(entry, new CompletableFuture<>());
-    subscription.lock.later(() -> subscription.deadLetters.send(topic, letter, write));
+    subscription.lock.later(() -> subscription.deadLetters.send(topic, named, write));
     return write.stored;
   }
 

@@ -8,8 +8,10 @@ import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.StoredNames;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Builds dead letters: the messages that a subscription has given up on. They go to the topic
  * {@code $dlq/<topic>/<group>}, with headers for the reason, origin, time and attempts. All unnamed
  * subscriptions of a topic share one dead-letter topic.
+ *
+ * <p>The dead letters from a pattern topic have such names too, but share one topic for each group.
+ * Its name has a pattern for {@code <topic>}, as in {@code $dlq/orders/#/billing}. The letters of a
+ * name go to its own dead-letter topic while that exists, and otherwise to the oldest shared one
+ * that matches. So they are never in two topics.
  *
  * <p>Each header's name must begin with {@code blip-dead-}, so that a resend removes it.
  */
@@ -101,6 +108,21 @@ public final class DeadLetters {
         + Integer.toHexString(group.hashCode());
   }
 
+  /** Returns the topic or pattern in a dead-letter name that is not one of hashes. */
+  public static String origin(String letters) {
+    return letters.substring(PREFIX.length(), letters.lastIndexOf('/'));
+  }
+
+  /** Returns the name or pattern whose dead letters a subscription keeps together with a name's. */
+  static String sharing(Subscription subscription, BrokerTopic topic, String name) {
+    String names =
+        subscription.named() && !subscription.pattern().isEmpty()
+            ? StoredNames.common(subscription.pattern(), topic.name())
+            : topic.name();
+    String owner = owner(subscription);
+    return isHashed(name, owner) || isHashed(names, owner) ? name : names;
+  }
+
   /** Returns whether the dead-letter topic is named by hashes, which other names can have too. */
   public static boolean isHashed(String topic, String group) {
     String name = PREFIX + topic + "/" + group;
@@ -116,7 +138,10 @@ public final class DeadLetters {
         ? letter ->
             topic.equals(letter.headers().get(TOPIC).orElse(topic))
                 && group.equals(letter.headers().get(SUBSCRIPTION).orElse(group))
-        : letter -> true;
+        : letter -> {
+          String name = letter.nameOrNull();
+          return name == null || TopicName.matches(topic, origin(name));
+        };
   }
 
   /** Where a message was given up on, and after how many deliveries. */
@@ -189,7 +214,8 @@ public final class DeadLetters {
    * message, whatever headers its publisher has set, and for the dead letter of an unnamed
    * subscription.
    */
-  public static @Nullable Replaced replaced(String topic, Message message) {
+  public static @Nullable Replaced replaced(String storing, Message message) {
+    String topic = Objects.requireNonNullElse(message.nameOrNull(), storing);
     Headers headers = message.headers();
     boolean isLetter = topic.startsWith(PREFIX);
     String group = headers.getOrNull(isLetter ? SUBSCRIPTION : Publication.ONLY_FOR);

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.explain.DeadLetterCauses.Cause;
 import io.blipmq.core.registry.DeadLetterTopics;
@@ -73,7 +74,7 @@ record DeadLetterCheck(EngineView engine) implements Check {
             commonest.remedy + " Then resend them.")
         .about(group.pattern(), group.group())
         .with(
-            group.topics() == 1
+            group.topics() == 1 && !Patterns.hasWildcard(largest)
                 ? new Action.ReadMessages(largest)
                 : new Action.ListDeadLetters(group.pattern(), group.group()),
             new Action.ResendDeadLetters(group.pattern(), group.group()));

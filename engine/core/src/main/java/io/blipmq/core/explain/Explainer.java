@@ -95,7 +95,7 @@ public final class Explainer {
         check.run(found, findings::add);
       }
     }
-    for (Subscription subscription : readers(found)) {
+    for (Subscription subscription : readers(topic)) {
       findings.add(new GroupExplainer(engine, subscription).summary());
     }
     return revision.apply(Report.of("topic", findings));
@@ -127,9 +127,9 @@ public final class Explainer {
     BrokerTopic topic = engine.topic().apply(name);
     var message =
         new MessageExplainer(
-            engine, finder, MessageExplainer.partition(topic, partition), offset, showsKeys);
+            engine, finder, name, MessageExplainer.partition(topic, partition), offset, showsKeys);
     return revision.apply(
-        Report.of("message", message.explain(named.map(List::of).orElseGet(() -> readers(topic)))));
+        Report.of("message", message.explain(named.map(List::of).orElseGet(() -> readers(name)))));
   }
 
   /** Sets the function that explains segments; the engine does not know the log's files. */
@@ -166,8 +166,8 @@ public final class Explainer {
   }
 
   /** Returns a topic's subscriptions, the named ones first. */
-  private List<Subscription> readers(BrokerTopic topic) {
-    return engine.readers().apply(topic.name()).stream()
+  private List<Subscription> readers(String topic) {
+    return engine.readers().apply(topic).stream()
         .sorted(
             Comparator.comparing((Subscription one) -> !one.named())
                 .thenComparing(Subscription::name))

@@ -13,13 +13,19 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.LightTopic;
 import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Explains what happened to one message, for each group separately. */
 record MessageExplainer(
-    EngineView engine, MessageFinder finder, Partition partition, long offset, boolean showsKeys) {
+    EngineView engine,
+    MessageFinder finder,
+    String name,
+    Partition partition,
+    long offset,
+    boolean showsKeys) {
   private static final String REJECTED = "A consumer rejected it. ";
   private static final String OUT_OF_ATTEMPTS =
       "It used up its delivery attempts without being acknowledged. ";
@@ -42,11 +48,26 @@ record MessageExplainer(
                   "")
               .about(topic.name()));
     }
+    if (topic.isPattern()
+        && !name.equals(topic.name())
+        && message.filter(one -> StoredNames.matches(name, one)).isEmpty()) {
+      return List.of(
+          finding(
+                  "message-never-existed",
+                  "No message of " + name + " has this offset",
+                  "The offsets belong to topic %s. This one has another name, or is no longer stored."
+                      .formatted(topic.name()),
+                  "")
+              .about(topic.name()));
+    }
+    String own = message.map(topic::nameOf).orElse(name);
+    var named = new MessageExplainer(engine, finder, own, partition, offset, showsKeys);
     List<Finding> found = new ArrayList<>();
     for (Subscription subscription : subscriptions) {
       new SubscriptionReport(subscription)
           .status(partition, offset, message.orElse(null))
-          .ifPresent(status -> found.add(explain(subscription, status)));
+          .filter(_ -> !topic.isPattern() || subscription.positions().position(partition, own) >= 0)
+          .ifPresent(status -> found.add(named.explain(subscription, status)));
     }
     if (found.isEmpty()) {
       found.add(unread(topic, message.isPresent()));
@@ -256,22 +277,21 @@ record MessageExplainer(
   }
 
   private Optional<Partition> letters(Subscription subscription) {
-    String topic = partition.topic().name();
     return engine
         .deadLetters()
         .topics()
-        .find(topic, DeadLetters.owner(subscription))
+        .storing(name, DeadLetters.owner(subscription))
         .map(letters -> engine.topic().apply(letters.name()).partitions().getFirst());
   }
 
   private Optional<MessageFinder.Found> letter(Subscription subscription) {
     return letters(subscription)
         .flatMap(letters ->
-            finder.deadLetter(letters, DeadLetters.owner(subscription), partition, offset));
+            finder.deadLetter(letters, DeadLetters.owner(subscription), name, partition, offset));
   }
 
   private String lettersTopic(Subscription subscription) {
-    return DeadLetters.topic(partition.topic().name(), DeadLetters.owner(subscription));
+    return DeadLetters.topic(name, DeadLetters.owner(subscription));
   }
 
   private Finding deadLetter(Subscription subscription, Outcome reason) {
@@ -305,9 +325,7 @@ record MessageExplainer(
                 + "It is in %s. Its dead letter is 0:%d."
                     .formatted(lettersTopic(subscription), letter.offset()),
             "Fix the cause, then resend it.")
-        .with(
-            new Action.ResendDeadLetter(
-                partition.topic().name(), DeadLetters.owner(subscription), letter.offset()));
+        .with(new Action.ResendDeadLetter(name, DeadLetters.owner(subscription), letter.offset()));
   }
 
   private static Finding givenUp(Subscription subscription, String why, String remedy) {

@@ -2,7 +2,9 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
+import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.RestingCursor.Urgency;
 import io.blipmq.core.delivery.Subscription;
@@ -10,7 +12,9 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StoredNames;
 import io.blipmq.core.topic.TopicRow;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +23,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -27,8 +32,9 @@ import java.util.stream.Stream;
  * has given up on a message, and that topic may be gone. So the work grows with the dead-letter
  * topics, and not with the topics that a group reads.
  *
- * <p>For threads that may wait. It wakes a topic and reads the journal only for a name that
- * consists of hashes, because then only a dead letter's headers have the topic and the group.
+ * <p>For threads that may wait. It reads dead letters only for a name that consists of hashes,
+ * because then only their headers have the topic and the group, and to count some of the names in a
+ * shared topic.
  */
 public final class DeadLetterTopics {
   private static final String HASHED = DeadLetters.PREFIX + "long/";
@@ -41,7 +47,7 @@ public final class DeadLetterTopics {
   }
 
   /**
-   * A group's dead letters from one topic.
+   * A group's dead letters from one topic, or from names whose dead letters share a topic.
    *
    * @param letters the dead-letter topic, in the form that it had when it was found
    * @param pending how many are neither resent nor discarded
@@ -50,6 +56,11 @@ public final class DeadLetterTopics {
     /** Returns the name of the dead-letter topic. */
     public String name() {
       return letters.name();
+    }
+
+    /** Returns whether the dead-letter topic is shared with further names. */
+    public boolean isPart() {
+      return Patterns.hasWildcard(name()) && !DeadLetters.origin(name()).equals(topic);
     }
   }
 
@@ -82,14 +93,47 @@ public final class DeadLetterTopics {
     return matching(pattern, after)
         .filter(letters -> letters.name().endsWith(suffix) || letters.name().endsWith(hashedSuffix))
         .flatMap(letters -> sources(letters, readsAll).stream())
-        .filter(one -> one.group().equals(group) && TopicName.matches(pattern, one.topic()));
+        .filter(one -> one.group().equals(group) && Patterns.overlap(pattern, one.topic()))
+        .map(one -> narrowed(one, pattern));
   }
 
-  /** Returns a group's dead-letter topic for one topic. */
+  /** Returns a group's dead letters from a topic, or from a pattern within one shared topic. */
   public Optional<Source> find(String topic, String group) {
-    return registry.topics().entry(DeadLetters.topic(topic, group)) instanceof NumberedTopic letters
-        ? Optional.of(source(topic, group, letters))
-        : Optional.empty();
+    return storing(topic, group).map(letters -> counted(source(topic, group, letters)));
+  }
+
+  /** Like {@link #find}, but returns only the dead-letter topic, and reads nothing. */
+  public Optional<NumberedTopic> storing(String topic, String group) {
+    String name = DeadLetters.topic(topic, group);
+    return registry.topics().entry(name) instanceof NumberedTopic letters
+        ? Optional.of(letters)
+        : Optional.ofNullable(StoredNames.covering(registry.topics().patterns(), name));
+  }
+
+  private Source narrowed(Source all, String pattern) {
+    String names = StoredNames.common(pattern, all.topic());
+    return counted(new Source(names, all.group(), all.letters(), all.pending()));
+  }
+
+  /** Replaces the count of a whole shared topic with that of the source's names. */
+  private Source counted(Source source) {
+    if (!source.isPart() || source.pending() == 0) {
+      return source;
+    }
+    PendingDeadLetters pending = registry.deadLetters();
+    Partition letters = ((BrokerTopic) source.letters()).partitions().getFirst();
+    Predicate<Message> own = DeadLetters.own(source.topic(), source.group());
+    long[] count = {0};
+    var _ =
+        MessageScan.run(
+            letters,
+            pending.first(letters),
+            letters.visible(),
+            (offset, letter) -> {
+              count[0] += own.test(letter) ? pending.count(letters, offset, offset + 1) : 0;
+              return true;
+            });
+    return new Source(source.topic(), source.group(), source.letters(), count[0]);
   }
 
   /**
@@ -141,7 +185,10 @@ public final class DeadLetterTopics {
 
   /** Lazily returns the dead-letter topics of all groups for one topic. */
   public Stream<Source> ofTopic(String topic) {
-    return matching(topic, "").map(this::source).filter(one -> one.topic().equals(topic));
+    return matching(topic, "")
+        .map(this::source)
+        .filter(one -> Patterns.overlap(topic, one.topic()))
+        .map(one -> narrowed(one, topic));
   }
 
   /** Adds up a group's dead letters from a topic or pattern. */
@@ -173,6 +220,7 @@ public final class DeadLetterTopics {
         : groups.readingWithCursors(source.topic()).stream()
             .filter(one -> !one.pattern().isEmpty() && one.name().equals(source.group()))
             .map(Subscription::pattern)
+            .filter(pattern -> Patterns.covers(pattern, source.topic()))
             .min(Comparator.naturalOrder())
             .orElse(source.topic());
   }
@@ -181,10 +229,17 @@ public final class DeadLetterTopics {
   private Stream<NumberedTopic> matching(String pattern, String after) {
     // The pattern a/# also matches the topic a, whose dead-letter topics begin with $dlq/a/ too.
     String prefix = DeadLetters.PREFIX + pattern.split("[+#]", -1)[0];
-    if (prefix.startsWith(HASHED) || HASHED.startsWith(prefix)) {
-      return topics(prefix.startsWith(HASHED) ? HASHED : prefix, after);
-    }
-    return Stream.of(prefix, HASHED).sorted().flatMap(each -> topics(each, after));
+    List<BrokerTopic> shared =
+        registry.topics().patterns().overlapping(DeadLetters.PREFIX + pattern + "/+");
+    List<String> prefixes = new ArrayList<>();
+    Stream.concat(Stream.of(prefix, HASHED), shared.stream().map(BrokerTopic::name))
+        .sorted()
+        .forEachOrdered(each -> {
+          if (prefixes.isEmpty() || !each.startsWith(prefixes.getLast())) {
+            prefixes.add(each);
+          }
+        });
+    return prefixes.stream().flatMap(each -> topics(each, after));
   }
 
   private Stream<NumberedTopic> topics(String prefix, String after) {

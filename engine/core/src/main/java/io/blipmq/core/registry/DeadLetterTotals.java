@@ -44,7 +44,8 @@ public final class DeadLetterTotals {
     }
     topics++;
     letters += source.pending();
-    acknowledged += registry.deadLetters().countAcknowledged(source.letters());
+    acknowledged +=
+        Math.min(source.pending(), registry.deadLetters().countAcknowledged(source.letters()));
     if (largest == null || source.pending() > largest.pending()) {
       largest = source;
     }

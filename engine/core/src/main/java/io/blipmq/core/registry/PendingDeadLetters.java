@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.DeadLetters;
@@ -88,7 +88,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
       int slash = letters.lastIndexOf('/');
       return slash > DeadLetters.PREFIX.length()
           && letters.substring(slash + 1).equals(group)
-          && TopicName.matches(pattern, letters.substring(DeadLetters.PREFIX.length(), slash));
+          && Patterns.overlap(pattern, DeadLetters.origin(letters));
     }
   }
 

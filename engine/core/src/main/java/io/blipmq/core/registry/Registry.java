@@ -8,6 +8,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.internal.Warnings;
@@ -33,6 +34,7 @@ import io.blipmq.core.topic.TopicRules;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.table.Tables;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -287,7 +289,11 @@ public final class Registry {
           if (origin == TopicOrigin.IMPLICIT) {
             crowdedNames.check(name);
           }
-          return topics.create(name, options, origin);
+          BrokerTopic created = topics.create(name, options, origin);
+          if (created.isPattern()) {
+            services.observers().declared(name);
+          }
+          return created;
         });
   }
 
@@ -427,7 +433,7 @@ public final class Registry {
   private void makeTopic(String pattern, boolean group, SubscribeOptions options) {
     boolean own = pattern.startsWith("$") && !pattern.startsWith(DeadLetters.PREFIX);
     boolean mayCreate = config.createTopics() && !own;
-    boolean named = !pattern.isEmpty() && !TopicName.isPattern(pattern);
+    boolean named = !pattern.isEmpty() && !Patterns.hasWildcard(pattern);
     if (named && (group || !mayCreate) && topics.patterns().matching(pattern) == null) {
       firstUse(pattern, mayCreate);
       refuseWrongPartitions(pattern, options);
@@ -637,9 +643,19 @@ public final class Registry {
     }
   }
 
-  private void sendDeadLetter(String name, Message letter, PublishListener listener) {
+  /** Creates the shared topic for a letter unless some topic stores the letter's name already. */
+  private void sendDeadLetter(String shared, Message letter, PublishListener listener) {
+    String name = Objects.requireNonNull(letter.nameOrNull());
     try {
-      firstUse(name, true).publish(Publication.of(List.of(letter)), listener);
+      TopicName.check(name);
+      BrokerTopic topic =
+          locked(() ->
+              shared.equals(name)
+                      || topics.entry(name) != null
+                      || topics.patterns().matching(name) != null
+                  ? firstUse(name, true)
+                  : make(shared, TopicOptions.defaults(), TopicOrigin.IMPLICIT));
+      topic.publish(Publication.of(List.of(topic.label(name, letter))), listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
     }

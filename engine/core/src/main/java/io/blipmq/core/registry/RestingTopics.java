@@ -138,6 +138,7 @@ public final class RestingTopics {
     // A row would forget the deletion that publishes have to check.
     if (!services.journaled()
         || topic.deleted()
+        || topic.isPattern()
         || topic.origin() != LogRecord.TopicOrigin.IMPLICIT
         || (name.startsWith("$") && !topic.hasDeadLetters())
         || (topic.hasDeadLetters() && topic.partitions().getFirst().droppable() > 0)

@@ -6,6 +6,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.SubscriberState;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
@@ -29,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /** The subscriptions of a broker. Changes are made under the broker's registry lock. */
+// style: each change of a subscription beside its record and its replay
 public final class SubscriptionRegistry {
   /** The memory of a subscription without its cursors and texts, in bytes. */
   private static final long SUBSCRIPTION_BYTES = 1_200;
@@ -136,7 +138,7 @@ public final class SubscriptionRegistry {
         shares
             ? tails.bytesToJoin(new Tail.Key(pattern, settings.capacity(), passive))
             : OptionalLong.empty();
-    List<BrokerTopic> read = joining.isPresent() ? List.of() : readBy(pattern);
+    List<BrokerTopic> read = joining.isPresent() ? List.of() : readBy(pattern, group.orElse(""));
     long inRows =
         group.isPresent() && !pattern.isEmpty() ? topics.rowReaders().bytesToFollow(pattern) : 0;
     checkMemory(
@@ -163,8 +165,11 @@ public final class SubscriptionRegistry {
   /**
    * Returns the topics of a subscription's own pattern. It ends with a topic that keeps its name.
    */
-  private List<BrokerTopic> readBy(String pattern) {
+  private List<BrokerTopic> readBy(String pattern, String group) {
     List<BrokerTopic> all = topics.readBy(pattern);
+    if (DeadLetters.isResending(pattern, group)) {
+      return all.stream().filter(topic -> topic.name().equals(pattern)).toList();
+    }
     return topics.keepsName(pattern) ? List.of(all.getFirst()) : all;
   }
 
@@ -172,7 +177,9 @@ public final class SubscriptionRegistry {
   private void addTopics(
       Subscription subscription, String pattern, List<BrokerTopic> awake, StartPosition start) {
     awake.forEach(topic -> subscription.addTopic(topic, start));
-    if (subscription.named() && !pattern.isEmpty()) {
+    boolean tracksShared =
+        DeadLetters.isResending(pattern, subscription.name()) && Patterns.hasWildcard(pattern);
+    if (subscription.named() && !pattern.isEmpty() && !tracksShared) {
       topics.rowReaders().follow(subscription, pattern, start);
     }
   }
@@ -411,6 +418,10 @@ public final class SubscriptionRegistry {
 
   private Set<Subscription> reading(String topic, boolean throughTails) {
     Set<Subscription> found = filters.reading(topic, throughTails);
+    if (topic.startsWith(DeadLetters.PREFIX)) {
+      found.removeIf(one ->
+          DeadLetters.isResending(one.pattern(), one.name()) && !one.pattern().equals(topic));
+    }
     if (Patterns.hasWildcard(topic)) {
       found.removeIf(one ->
           topics.keepsName(one.pattern())
@@ -425,7 +436,12 @@ public final class SubscriptionRegistry {
 
   /** Returns the subscriptions that name this topic without a pattern; they are deleted with it. */
   public List<Subscription> of(String topic) {
-    return filters.hasWithCursors(topic) && !Patterns.hasWildcard(topic)
+    if (Patterns.hasWildcard(topic)) {
+      return named(topic, DeadLetters.RESENDING).stream()
+          .filter(_ -> topic.startsWith(DeadLetters.PREFIX))
+          .toList();
+    }
+    return filters.hasWithCursors(topic)
         ? readingWithCursors(topic).stream().filter(one -> one.pattern().equals(topic)).toList()
         : List.of();
   }
@@ -465,7 +481,10 @@ public final class SubscriptionRegistry {
             topics.settings(opened.pattern(), defaults));
     subscription.journal().recovering(true);
     addTopics(
-        subscription, opened.pattern(), readBy(opened.pattern()), new StartPosition.Earliest());
+        subscription,
+        opened.pattern(),
+        readBy(opened.pattern(), opened.name()),
+        new StartPosition.Earliest());
   }
 
   public void recover(LogRecord.FilterAdded added) {

@@ -206,7 +206,7 @@ public final class MessageFinder {
 
   /** Returns a group's newest dead letter of the message at a position. */
   public Optional<Found> deadLetter(
-      Partition letters, String group, Partition partition, long offset) {
+      Partition letters, String group, String topic, Partition partition, long offset) {
     String number = Integer.toString(partition.index());
     String position = Long.toString(offset);
     return newest(
@@ -214,7 +214,7 @@ public final class MessageFinder {
         0,
         Kind.DEAD_LETTER,
         position.hashCode(),
-        DeadLetters.own(partition.topic().name(), group)
+        DeadLetters.own(topic, group)
             .and(letter ->
                 number.equals(letter.headers().getOrNull(DeadLetters.PARTITION))
                     && position.equals(letter.headers().getOrNull(DeadLetters.OFFSET))));

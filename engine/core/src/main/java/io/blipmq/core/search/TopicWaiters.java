@@ -119,6 +119,7 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
   @Override
   public void deleted() {
     synchronized (monitor) {
+      byKey.values().forEach(TopicWaiters::signal);
       byFingerprint.values().forEach(TopicWaiters::signal);
       byPosition.values().forEach(TopicWaiters::signal);
     }

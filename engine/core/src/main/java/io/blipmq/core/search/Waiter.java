@@ -18,6 +18,9 @@ final class Waiter extends Timeout {
   /** The fingerprint in the job's id; 0 if there is none. */
   final long fingerprint;
 
+  /** The topic that it observes: the lookup's own, or the pattern topic that stores that name. */
+  String topic;
+
   /** Where the job was last found; null for a key, and for a job that has no offset yet. */
   TopicWaiters.@Nullable Position position;
 
@@ -25,6 +28,7 @@ final class Waiter extends Timeout {
     this.watch = watch;
     this.ref = ref;
     this.lookup = lookup;
+    this.topic = lookup.topic();
     this.fingerprint = lookup instanceof Lookup.OfJob job ? fingerprint(job) : 0;
   }
 

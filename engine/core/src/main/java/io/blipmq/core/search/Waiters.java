@@ -101,14 +101,22 @@ public final class Waiters {
     count--;
     cancel(waiter);
     if (topic(waiter).remove(waiter)) {
-      topics.remove(waiter.lookup.topic());
-      services.observers().remove(waiter.lookup.topic());
+      topics.remove(waiter.topic);
+      services.observers().remove(waiter.topic);
     }
+  }
+
+  /** Lets a waiter observe another topic. */
+  void transfer(Waiter waiter, String topic) {
+    remove(waiter);
+    waiter.topic = topic;
+    waiter.position = null;
+    add(waiter);
   }
 
   TopicWaiters topic(Waiter waiter) {
     return topics.computeIfAbsent(
-        waiter.lookup.topic(),
+        waiter.topic,
         name -> {
           TopicWaiters created = new TopicWaiters(this);
           services.observers().put(name, created);

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.ObjLongConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,9 +131,11 @@ public final class Watch extends Timeout {
   /**
    * Reports and removes the lookups that are ready. May wait for the log.
    *
+   * @param storing returns the name of the topic that stores a lookup's topic now
    * @param sink receives a reference and its result, and returns whether it has room for more
    */
-  public void poll(Resolver resolver, BiPredicate<String, LookupResult> sink) {
+  public void poll(
+      Resolver resolver, UnaryOperator<String> storing, BiPredicate<String, LookupResult> sink) {
     for (int left = size(); left > 0; left--) {
       Waiter waiter = nextSignaled();
       if (waiter == null) {
@@ -140,6 +143,7 @@ public final class Watch extends Timeout {
       }
       Optional<LookupResult> result;
       try {
+        observe(waiter, storing);
         result =
             resolver.resolve(
                 waiter.lookup,
@@ -153,6 +157,19 @@ public final class Watch extends Timeout {
           && complete(waiter, result.get())
           && !sink.test(waiter.ref, result.get())) {
         return;
+      }
+    }
+  }
+
+  /** Asks again after each transfer, because a change in between has signaled nobody. */
+  private void observe(Waiter waiter, UnaryOperator<String> storing) {
+    while (true) {
+      String topic = storing.apply(waiter.lookup.topic());
+      synchronized (all) {
+        if (!isPending(waiter) || topic.equals(waiter.topic)) {
+          return;
+        }
+        all.transfer(waiter, topic);
       }
     }
   }

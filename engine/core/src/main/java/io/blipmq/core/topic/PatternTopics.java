@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.internal.Patterns;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A pattern topic is an ordinary {@link BrokerTopic} whose name has a wildcard. It stores the
  * messages of every matching name without a topic of its own, and each message carries its name. No
- * two pattern topics overlap.
+ * two pattern topics overlap, except those that the broker creates for their dead letters.
  */
 public final class PatternTopics {
   /** The topic of all Redis channels. */
@@ -33,12 +34,16 @@ public final class PatternTopics {
 
   public void add(BrokerTopic topic) {
     byPattern.put(topic.name(), topic);
-    shapes.add(topic.name());
+    if (!topic.hasDeadLetters()) {
+      shapes.add(topic.name());
+    }
     version++;
   }
 
   public void remove(BrokerTopic topic) {
-    shapes.remove(topic.name());
+    if (!topic.hasDeadLetters()) {
+      shapes.remove(topic.name());
+    }
     byPattern.remove(topic.name());
     version++;
   }
@@ -49,7 +54,10 @@ public final class PatternTopics {
 
   /** Returns the pattern topic that matches a name, whether or not the name has its own topic. */
   public @Nullable BrokerTopic matching(String name) {
-    BrokerTopic found = shapes.find(name, byPattern);
+    BrokerTopic found =
+        name.startsWith(BrokerTopic.DEAD_LETTERS)
+            ? StoredNames.covering(this, name)
+            : shapes.find(name, byPattern);
     return found == null || isReserved(name) || Patterns.hasWildcard(name) ? null : found;
   }
 
@@ -58,14 +66,13 @@ public final class PatternTopics {
     if (byPattern.isEmpty()) {
       return List.of();
     }
-    if (!Patterns.hasWildcard(filter)) {
+    if (!Patterns.hasWildcard(filter) && !filter.startsWith(BrokerTopic.DEAD_LETTERS)) {
       BrokerTopic found = matching(filter);
       return found == null ? List.of() : List.of(found);
     }
-    return byPattern.keySet().stream()
-        .filter(pattern -> Patterns.overlap(pattern, filter))
-        .sorted()
-        .map(byPattern::get)
+    return byPattern.values().stream()
+        .filter(topic -> Patterns.overlap(topic.name(), filter))
+        .sorted(Comparator.comparing(BrokerTopic::name))
         .toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -31,7 +32,7 @@ public final class TopicObservers<P> {
     /** A delayed message has been cancelled. */
     void delayCancelled(Message message);
 
-    /** The topic has been deleted. */
+    /** The topic has been deleted, or a pattern topic has taken its name. */
     void deleted();
   }
 
@@ -90,6 +91,13 @@ public final class TopicObservers<P> {
     if (observer != null) {
       observer.deleted();
     }
+  }
+
+  /** Calls {@link Observer#deleted} for the observed names that a new pattern topic matches. */
+  public void declared(String pattern) {
+    observers.keySet().stream()
+        .filter(name -> TopicName.matches(pattern, name))
+        .forEach(this::deleted);
   }
 
   /** Calls {@link Observer#settled} if the topic is observed. */

@@ -6,6 +6,7 @@ import io.blipmq.core.admin.GroupStatus;
 import io.blipmq.core.admin.GroupTotals;
 import io.blipmq.core.delivery.status.Progress;
 import io.blipmq.core.registry.DeadLetterTotals;
+import io.blipmq.core.topic.StoredNames;
 import io.blipmq.wire.Arguments;
 import io.blipmq.wire.JsonWriter;
 import io.blipmq.wire.Results;
@@ -45,7 +46,7 @@ final class GroupJson {
         .findFirst()
         .ifPresent(position ->
             json.name("pending_dead_letters")
-                .value(admin.pendingDeadLetters(position.topic(), stats.name())));
+                .value(admin.pendingDeadLetters(namesIn(position.topic(), stats), stats.name())));
     statuses
         .computeIfAbsent(
             List.of(stats.pattern(), stats.name()),
@@ -81,6 +82,10 @@ final class GroupJson {
       return Optional.of("no_consumer");
     }
     return old ? Optional.of("slow") : Optional.empty();
+  }
+
+  private static String namesIn(String topic, SubscriptionStats reader) {
+    return reader.pattern().isEmpty() ? topic : StoredNames.common(reader.pattern(), topic);
   }
 
   /** Writes the members that a group's totals have in addition. */

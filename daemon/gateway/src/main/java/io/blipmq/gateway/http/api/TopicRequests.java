@@ -13,7 +13,10 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
+import io.blipmq.core.admin.Takeover;
 import io.blipmq.core.admin.TopicSummary;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -100,17 +103,32 @@ final class TopicRequests {
   }
 
   static void create(Exchange exchange) {
-    String name = name(exchange);
+    exchange.request().query().allow(List.of(DRY_RUN));
+    boolean dryRun = exchange.request().query().flag(DRY_RUN);
+    String name = exchange.request().path("topic");
     exchange.services().refuseIfGoingDown();
     TopicOptions options = TopicJson.options(exchange.request().body(), TopicOptions.defaults());
     TopicSettings changes = TopicJson.settings(exchange.request().body());
     Api.answer(
         exchange,
         admin -> {
+          if (dryRun) {
+            return wouldTakeOver(admin.previewCreate(name, options));
+          }
           admin.create(name, options);
           change(admin, name, changes);
           return shown(exchange, admin, name);
         });
+  }
+
+  private static Response wouldTakeOver(Takeover topics) {
+    return Response.json(json -> {
+      json.beginObject().name("automatic").value(topics.automatic());
+      topics.automaticNames().forEach(json.name("automatic_names").beginArray()::value);
+      json.endArray().name("declared").value(topics.kept());
+      topics.keptNames().forEach(json.name("declared_names").beginArray()::value);
+      json.endArray().endObject();
+    });
   }
 
   static void alter(Exchange exchange) {
@@ -157,20 +175,27 @@ final class TopicRequests {
                 }));
   }
 
-  private static Removal.Preview wouldDelete(Admin admin, String name) {
+  private static Removal.Preview wouldDelete(Administration admin, String name) {
     TopicStats topic = admin.describe(name);
     Purge all = admin.previewPurge(name);
+    // A pattern topic leaves its groups behind, and can have any number of values.
+    boolean isPattern = Patterns.hasWildcard(name);
+    long retained = isPattern ? admin.scopeOfTopic(name).retained() : 0;
     List<String> groups =
         TopicJson.subscriptions(topic).stream()
+            .filter(_ -> !isPattern)
             .filter(each -> each.pattern().equals(name) && !each.name().startsWith("#"))
             .map(SubscriptionStats::name)
             .toList();
     return new Removal.Preview(
-        all.messages() + topic.delayed(),
+        all.messages() + topic.delayed() + retained,
         json -> {
           json.name("messages").value(all.messages()).name("bytes").value(all.bytes());
           Page.writeBounded(json, "groups", groups, json::value);
           json.name("delayed").value(topic.delayed());
+          if (isPattern) {
+            json.name("retained").value(retained);
+          }
         });
   }
 

@@ -129,8 +129,9 @@ public final class OwedSettlements {
 
   private void settle(Partition partition, DeadLetters.Replaced old) {
     List<Subscription> groups =
-        subscriptions.readingWithCursors(old.topic()).stream()
+        subscriptions.readingWithCursors(partition.topic().name()).stream()
             .filter(one -> one.name().equals(old.group()))
+            .filter(one -> one.positions().position(partition, old.topic()) >= 0)
             .toList();
     long offset = old.offset();
     if (groups.size() == 1

@@ -8,6 +8,7 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.DelayedPositions.Position;
@@ -21,9 +22,11 @@ import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.StoredNames;
 import io.blipmq.core.topic.memory.Share;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -54,8 +57,13 @@ public final class DelayedMessages implements DelayStore {
   private final Releases releases;
   private final DelayCheckpoint checkpoint;
 
-  /** A message that is not due yet. */
-  public record Waiting(long id, String topic, long dueMillis, Message message) {}
+  /** A message that is not due yet, and the name of the topic that stores it. */
+  public record Waiting(long id, String storedIn, long dueMillis, Message message) {
+    /** Returns the name to which the message was published. */
+    public String topic() {
+      return Objects.requireNonNullElse(message.nameOrNull(), storedIn);
+    }
+  }
 
   public DelayedMessages(EngineServices services) {
     this.services = services;
@@ -369,7 +377,7 @@ public final class DelayedMessages implements DelayStore {
   /**
    * Returns a page of messages, ordered by due time. The stream reads them one by one.
    *
-   * @param topic only messages of this topic; empty for all
+   * @param topic only messages of this topic, or of these names in a pattern topic; empty for all
    * @param key only messages with this key; null for all
    * @param afterMillis only messages due after this time, or at it with an id above {@code afterId}
    */
@@ -377,10 +385,15 @@ public final class DelayedMessages implements DelayStore {
       String topic, @Nullable String key, long afterMillis, long afterId, int most) {
     return after(afterMillis, afterId)
         .filter(one -> key == null || one.keyHash == key.hashCode())
-        .filter(one -> topic.isEmpty() || one.lane.topic.name().equals(topic))
+        .filter(one -> topic.isEmpty() || stores(one.lane.topic, topic))
         .flatMap(one -> load(one).stream())
+        .filter(one -> topic.isEmpty() || StoredNames.matches(topic, one.message()))
         .filter(one -> key == null || key.equals(one.message().keyOrNull()))
         .limit(most);
+  }
+
+  private static boolean stores(BrokerTopic topic, String names) {
+    return topic.isPattern() ? Patterns.covers(topic.name(), names) : topic.name().equals(names);
   }
 
   /** Like {@link #list(String, String, long, long, int)}, for all messages of several topics. */
@@ -455,7 +468,7 @@ public final class DelayedMessages implements DelayStore {
         new AppendListener() {
           @Override
           public void appended(Durability durability) {
-            services.observers().delayCancelled(waiting.topic(), waiting.message());
+            services.observers().delayCancelled(waiting.storedIn(), waiting.message());
             done.appended(durability);
           }
 
