@@ -117,7 +117,7 @@ public final class Handovers extends Timeout {
     TopicContents contents = partition.contents();
     if (contents == TopicContents.IN_USE
         || contents == TopicContents.UNREAD
-        || !partition.close(end)) {
+        || !partition.closeForHeir(end)) {
       return false;
     }
     registry.tables().retained().moved(topic.name());

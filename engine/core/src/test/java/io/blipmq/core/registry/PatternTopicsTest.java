@@ -15,6 +15,7 @@ import io.blipmq.core.Engine.Answer;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.delivery.RestingCursor.Urgency;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -214,6 +215,26 @@ final class PatternTopicsTest {
     assertThat(engine.broker.topicNames()).containsExactly(ALL);
     answers.forEach(Answer::confirmed);
     assertThat(got).isEqualTo(IntStream.range(0, 200).mapToObj(i -> "" + i).toList());
+  }
+
+  @Test
+  void aTopicDoesNotRestWhileItsPublishersArePaused() {
+    Reader reader = group(ALL);
+    engine.publish("orders/1", "first");
+    declare(ALL);
+    List<Got> inFlight = List.of();
+    while (!engine.publish("orders/1", "earlier").isOpen()) {
+      reader.ackAll(inFlight);
+      inFlight = reader.poll();
+      engine.advance(Duration.ofMillis(40));
+    }
+    reader.ackAll(inFlight);
+
+    var _ = engine.topics().resting().rest(engine.topics().require("orders/1"), Urgency.SHORT);
+    engine.publish("orders/1", "later");
+    engine.advance(Duration.ofSeconds(1));
+
+    assertThat(reader.texts()).containsExactly("earlier", "later");
   }
 
   @Test
