@@ -13,6 +13,7 @@ import io.blipmq.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -39,6 +40,17 @@ final class RecordCodecPropertyTest {
       assertThat(decoded.getClass()).as("seed %d", seed).isEqualTo(record.getClass());
       assertThat(Records.bytes(decoded)).as("seed %d: %s", seed, record).isEqualTo(bytes);
     }
+  }
+
+  @Test
+  void storesTheStartsOfFiltersAsNamedValues() throws Exception {
+    var plain = new LogRecord.Settle(1, 2, 3, 4, List.of());
+    var record = plain.withFilterStarts(Map.of("a/+", 17L));
+    var hex = HexFormat.of();
+    String stored = hex.formatHex(Records.bytes(plain)) + "0800000066726f6d3a612f2b020000003137";
+
+    assertThat(hex.formatHex(Records.bytes(record))).isEqualTo(stored);
+    assertThat(RecordDecoder.decode(buffer(hex.parseHex(stored)))).isEqualTo(record);
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /** Records to test with, and what makes two of them the same. */
@@ -51,7 +52,8 @@ final class Records {
               random.nextLong(),
               numbers(random),
               random.nextBoolean() ? null : FormatRecords.outcomes(),
-              random.nextBoolean() ? 0 : random.nextLong());
+              random.nextBoolean() ? 0 : random.nextLong(),
+              Map.of());
       case 3 ->
           new LogRecord.TopicCreated(
               random.nextInt(),

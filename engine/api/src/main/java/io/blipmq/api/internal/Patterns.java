@@ -1,5 +1,8 @@
 package io.blipmq.api.internal;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /** Compares valid topic patterns. Stateless. */
 public final class Patterns {
   private Patterns() {}
@@ -56,6 +59,22 @@ public final class Patterns {
       }
     }
     return wide.length == narrow.length;
+  }
+
+  /** Returns the pattern of the names that two {@linkplain #overlap overlapping} patterns share. */
+  public static String intersection(String one, String other) {
+    String[] first = one.split("/", -1);
+    String[] second = other.split("/", -1);
+    List<String> levels = new ArrayList<>();
+    for (int i = 0; i < first.length && i < second.length; i++) {
+      if (first[i].equals("#") || second[i].equals("#")) {
+        String[] rest = first[i].equals("#") ? second : first;
+        levels.addAll(List.of(rest).subList(i, rest.length));
+        break;
+      }
+      levels.add(first[i].equals("+") ? second[i] : first[i]);
+    }
+    return String.join("/", levels);
   }
 
   /** Rewrites a pattern so that it cannot match the empty text, which is not a topic name. */

@@ -72,6 +72,7 @@ final class CursorRecovery {
     cursor.settledTo = cursor.settled().floor();
     cursor.partition().skipTo(end);
     cursor.backlog().notBeforeMillis = record.notBeforeMillis();
+    NameFilter.recover(cursor, record.filterStarts());
     placed = false;
   }
 

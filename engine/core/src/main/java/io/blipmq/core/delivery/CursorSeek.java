@@ -91,6 +91,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
       cursor.requireAttempts().sought();
     }
     cursor.ledger().restart(readPosition.offset());
+    NameFilter.sought(cursor);
     backlog.moveTo(readPosition);
 
     cursor.settledTo = readPosition.offset();

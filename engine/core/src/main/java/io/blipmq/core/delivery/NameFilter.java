@@ -8,8 +8,11 @@ import io.blipmq.core.topic.NameMatches;
 import io.blipmq.core.topic.memory.StateBudget;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The names that a cursor reads in a pattern topic, if its subscription does not cover the whole
@@ -18,6 +21,11 @@ import java.util.Map;
  * <p>The messages of other names do not exist for the cursor. It settles them without an outcome
  * and without a record of their own, because an idle reader must cost no writes. A restart finds
  * them again, or reads their settlement from a checkpoint.
+ *
+ * <p>A filter that a session adds starts at the partition's end. Until the cursor has settled
+ * everything before that start, its settlement records carry it. If an older filter is removed
+ * meanwhile, the part that it shares with a newer one stays as a <i>remnant</i>, so that a name
+ * which the session has read throughout keeps its backlog.
  */
 final class NameFilter {
   /** A cursor with more settled ranges cannot sleep, so only long gaps get further ones. */
@@ -29,6 +37,8 @@ final class NameFilter {
   /** Further ranges are made only while the state takes less than this fraction of its limit. */
   private static final int STATE_DIVISOR = 4;
 
+  private static final int MAX_REMNANTS = 1_024;
+
   final NameMatches matches;
   private final Cursor cursor;
   private final NameIndex index;
@@ -37,6 +47,12 @@ final class NameFilter {
   private final Map<String, Long> since = new HashMap<>(2);
 
   private final List<String> withWildcards = new ArrayList<>(0);
+
+  /** Those of the filters that the subscription does not have itself. */
+  private final Set<String> remnants = new HashSet<>(0);
+
+  /** No filter starts after this offset. */
+  private long lastStart;
 
   /** The offset from which one of the filters covers the whole pattern. */
   private long coveredFrom = Long.MAX_VALUE;
@@ -52,15 +68,17 @@ final class NameFilter {
 
   /** Gives a cursor that has no filter one, unless its subscription covers the pattern. */
   static void install(Cursor cursor) {
-    List<String> own =
-        cursor.subscription.filters().stream()
-            .filter(filter -> Patterns.overlap(filter, cursor.topic()))
-            .toList();
-    if (own.stream().noneMatch(filter -> covers(filter, cursor))) {
-      var names = new NameFilter(cursor);
-      own.forEach(filter -> names.add(filter, false));
-      cursor.names = names;
+    if (cursor.subscription.filters().stream().noneMatch(filter -> covers(filter, cursor))) {
+      create(cursor);
     }
+  }
+
+  private static void create(Cursor cursor) {
+    var names = new NameFilter(cursor);
+    cursor.subscription.filters().stream()
+        .filter(filter -> Patterns.overlap(filter, cursor.topic()))
+        .forEach(filter -> names.add(filter, false));
+    cursor.names = names;
   }
 
   private static boolean covers(String filter, Cursor cursor) {
@@ -78,37 +96,154 @@ final class NameFilter {
       install(cursor);
     } else if (added) {
       // The filters of a subscriber with a bookmark all begin where it moves afterward.
-      names.add(filter, subscription.subscriber == null && !subscription.journal().isRecovering());
+      names.add(filter, subscription.subscriber == null);
       names.endIfCovered();
     } else {
-      names.remove(filter);
+      names.withdraw(filter);
     }
     cursor.visit(subscription::checkReady);
   }
 
+  /** Applies the starts in a settlement record. */
+  static void recover(Cursor cursor, Map<String, Long> starts) {
+    if (cursor.names == null && !starts.isEmpty()) {
+      create(cursor);
+    }
+    NameFilter names = cursor.names;
+    if (names == null || (starts.isEmpty() && names.lastStart == 0)) {
+      return;
+    }
+    names.clearStarts();
+    // The offsets of QoS 0 messages that the log lacks are used again.
+    long end = cursor.partition.visible();
+    Map<String, Long> former = new TreeMap<>();
+    starts.forEach((filter, from) ->
+        (names.since.containsKey(filter) ? names.since : former).put(filter, Math.min(from, end)));
+    names.startsChanged();
+    former.forEach(names::keepShared);
+  }
+
+  /** Applies all filters of a session to the messages that a seek brings back. */
+  static void sought(Cursor cursor) {
+    NameFilter names = cursor.names;
+    if (names != null && cursor.subscription.pattern().isEmpty()) {
+      names.clearStarts();
+      names.index.forget(names.matches);
+    }
+  }
+
+  /** Returns the starts for a settlement record. */
+  Map<String, Long> starts() {
+    clearPassedStarts();
+    if (lastStart == 0) {
+      return Map.of();
+    }
+    long floor = cursor.committed();
+    Map<String, Long> starts = new TreeMap<>(since);
+    starts.entrySet().removeIf(one -> one.getValue() <= floor && !remnants.contains(one.getKey()));
+    return starts;
+  }
+
   private void add(String filter, boolean fromNow) {
-    long from = index.add(matches, filter, fromNow);
-    if (since.put(filter, from) == null && TopicName.isPattern(filter)) {
+    // A record that follows may move the start back, so a replay rules out no earlier message.
+    boolean replays = cursor.subscription.journal().isRecovering();
+    long from = index.add(matches, filter, fromNow && !replays);
+    remnants.remove(filter);
+    start(filter, fromNow && replays ? cursor.partition.visible() : from);
+  }
+
+  /** Makes a filter apply from an offset on, unless it starts earlier. */
+  private void start(String filter, long from) {
+    boolean hasWildcard = TopicName.isPattern(filter);
+    if (hasWildcard && !since.containsKey(filter)) {
       withWildcards.add(filter);
-      coveredFrom = covers(filter, cursor) ? Math.min(coveredFrom, from) : coveredFrom;
+    }
+    since.merge(filter, from, Math::min);
+    lastStart = Math.max(lastStart, from);
+    coveredFrom = hasWildcard && covers(filter, cursor) ? Math.min(coveredFrom, from) : coveredFrom;
+  }
+
+  /** Removes one of the subscription's filters. */
+  private void withdraw(String filter) {
+    clearPassedStarts();
+    Map<String, Long> former = new TreeMap<>(Map.of(filter, sinceFilter(filter)));
+    remnants.stream()
+        .filter(one -> Patterns.overlap(one, filter))
+        .forEach(one -> former.put(one, sinceFilter(one)));
+    former.keySet().forEach(this::remove);
+    former.forEach(this::keepShared);
+    if (lastStart > 0) {
+      cursor.subscription.journal().changed(cursor);
+    }
+  }
+
+  /** Keeps the backlog of the names that a former filter shares with those that started later. */
+  private void keepShared(String former, long from) {
+    if (from >= lastStart) {
+      return;
+    }
+    List<String> candidates =
+        List.copyOf(TopicName.isPattern(former) ? since.keySet() : withWildcards);
+    for (String own : candidates) {
+      if (sinceFilter(own) > from && !remnants.contains(own) && Patterns.overlap(own, former)) {
+        keep(Patterns.intersection(own, former), own, from);
+      }
+    }
+    if (since.containsKey(former)) {
+      start(former, from);
+    }
+  }
+
+  private void keep(String shared, String own, long from) {
+    if (since.containsKey(shared)) {
+      start(shared, from);
+    } else if (remnants.size() < MAX_REMNANTS) {
+      index.add(matches, shared, true);
+      remnants.add(shared);
+      start(shared, from);
+    } else {
+      // Getting some older messages is better than losing a backlog.
+      index.forget(matches);
+      start(own, from);
     }
   }
 
   private void remove(String filter) {
     index.remove(matches, filter);
     since.remove(filter);
-    if (withWildcards.remove(filter)) {
-      coveredFrom =
-          withWildcards.stream()
-              .filter(other -> covers(other, cursor))
-              .mapToLong(this::sinceFilter)
-              .min()
-              .orElse(Long.MAX_VALUE);
+    remnants.remove(filter);
+    if (withWildcards.remove(filter) && covers(filter, cursor)) {
+      startsChanged();
     }
   }
 
+  private void clearPassedStarts() {
+    if (lastStart > 0 && lastStart <= cursor.inspect(Cursor::committed)) {
+      clearStarts();
+    }
+  }
+
+  private void clearStarts() {
+    if (lastStart > 0 || !remnants.isEmpty()) {
+      List.copyOf(remnants).forEach(this::remove);
+      since.replaceAll((_, _) -> 0L);
+      startsChanged();
+    }
+  }
+
+  private void startsChanged() {
+    lastStart = since.values().stream().mapToLong(Long::longValue).max().orElse(0);
+    coveredFrom =
+        withWildcards.stream()
+            .filter(filter -> covers(filter, cursor))
+            .mapToLong(this::sinceFilter)
+            .min()
+            .orElse(Long.MAX_VALUE);
+  }
+
   private boolean endIfCovered() {
-    boolean covered = cursor.position >= coveredFrom;
+    boolean covered =
+        cursor.position >= coveredFrom && cursor.inspect(Cursor::committed) >= coveredFrom;
     if (covered) {
       index.leave(cursor);
       cursor.names = null;
@@ -154,6 +289,7 @@ final class NameFilter {
 
   /** Does the work that a cursor which is never woken would leave undone. */
   void maintain() {
+    clearPassedStarts();
     if (endIfCovered()) {
       cursor.visit(cursor.subscription::checkReady);
     } else if (cursor.chunk == null || cursor.subscription.consumers.all().isEmpty()) {

@@ -196,6 +196,8 @@ public sealed interface LogRecord {
    * @param outcomes how the offsets ended; null if the writer did not record that
    * @param notBeforeMillis after a seek or start by time, the group skips messages until one was
    *     created at or after this time; 0 if it skips none
+   * @param filterStarts in a pattern topic, the offsets from which a session's filters apply; a
+   *     filter that is missing applies to every unsettled message
    */
   record Settle(
       int subscription,
@@ -205,9 +207,10 @@ public sealed interface LogRecord {
       long floor,
       List<Long> ranges,
       @Nullable OutcomeUpdate outcomes,
-      long notBeforeMillis)
+      long notBeforeMillis,
+      Map<String, Long> filterStarts)
       implements LogRecord {
-    /** Creates a record without a start time. */
+    /** Creates a record without a start time and starts of filters. */
     // style: the components of the record
     public Settle(
         int subscription,
@@ -217,7 +220,7 @@ public sealed interface LogRecord {
         long floor,
         List<Long> ranges,
         @Nullable OutcomeUpdate outcomes) {
-      this(subscription, topic, partition, whole, floor, ranges, outcomes, 0);
+      this(subscription, topic, partition, whole, floor, ranges, outcomes, 0, Map.of());
     }
 
     /** Creates a record without outcomes. */
@@ -229,7 +232,31 @@ public sealed interface LogRecord {
     /** Returns this record with other outcomes. */
     public Settle with(@Nullable OutcomeUpdate update) {
       return new Settle(
-          subscription, topic, partition, whole, floor, ranges, update, notBeforeMillis);
+          subscription,
+          topic,
+          partition,
+          whole,
+          floor,
+          ranges,
+          update,
+          notBeforeMillis,
+          filterStarts);
+    }
+
+    /** Returns this record with other starts of filters. */
+    public Settle withFilterStarts(Map<String, Long> starts) {
+      return starts.equals(filterStarts)
+          ? this
+          : new Settle(
+              subscription,
+              topic,
+              partition,
+              whole,
+              floor,
+              ranges,
+              outcomes,
+              notBeforeMillis,
+              starts);
     }
 
     /** Returns this record with another start time. A time up to 1970 skips nothing. */
@@ -237,7 +264,15 @@ public sealed interface LogRecord {
       return millis <= 0 && notBeforeMillis == 0
           ? this
           : new Settle(
-              subscription, topic, partition, whole, floor, ranges, outcomes, Math.max(0, millis));
+              subscription,
+              topic,
+              partition,
+              whole,
+              floor,
+              ranges,
+              outcomes,
+              Math.max(0, millis),
+              filterStarts);
     }
 
     /** Creates a whole record. */

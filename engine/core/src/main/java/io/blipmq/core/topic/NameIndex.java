@@ -68,7 +68,7 @@ public final class NameIndex {
         shapes.add(filter);
         budget.take(FILTER_BYTES);
         if (!fromNow) {
-          matches.forgetBefore(chain.next(), chain.droppable() > 0);
+          forget(matches);
         }
         for (long offset = partition.visible(); fromNow && offset < chain.next(); offset++) {
           note(matches, offset, true);
@@ -76,6 +76,11 @@ public final class NameIndex {
       }
       return fromNow ? partition.visible() : 0;
     });
+  }
+
+  /** Lets any stored message match, because a filter applies to messages that it has not seen. */
+  public void forget(NameMatches matches) {
+    partition.runLocked(() -> matches.forgetBefore(chain.next(), chain.droppable() > 0));
   }
 
   /** Removes a filter from a reader. */

@@ -21,12 +21,14 @@ import io.blipmq.core.port.LogNeeds.Need;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Readers of some names of a pattern topic. */
@@ -131,13 +133,7 @@ final class NameFilterTest {
     long second = engine.publish("ev/a", "2").confirmed().offset();
     flood(2_000, Message.of(new byte[2_000]));
     engine.advance(Duration.ofSeconds(2));
-    if (fromCheckpoint) {
-      engine.checkpoint().begin(true);
-      while (engine.checkpoint().isUnderWay()) {
-        engine.advance(Duration.ofMillis(5));
-      }
-    }
-    engine = Engine.on(engine.config, fromCheckpoint ? log.crashAfterCheckpoint() : log.crash(0));
+    restart(fromCheckpoint);
     engine.advance(Duration.ofSeconds(2));
 
     assertThat(engine.broker.lag("", "session")).isEqualTo(2);
@@ -169,6 +165,80 @@ final class NameFilterTest {
     engine.publish("ev/a", "a2");
 
     assertThat(session.texts()).containsExactly("a2");
+  }
+
+  private void restart(boolean fromCheckpoint) {
+    if (fromCheckpoint) {
+      engine.checkpoint().begin(true);
+      while (engine.checkpoint().isUnderWay()) {
+        engine.advance(Duration.ofMillis(5));
+      }
+    }
+    engine = Engine.on(engine.config, fromCheckpoint ? log.crashAfterCheckpoint() : log.crash(0));
+  }
+
+  private static List<String> readAll(Reader reader) {
+    return IntStream.range(0, 5).boxed().flatMap(_ -> reader.texts().stream()).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ev/b, false", "ev/b, true", "#, false", "#, true"})
+  void aNewFilterGetsNothingOlderAfterARestart(String filter, boolean fromCheckpoint) {
+    Reader session = engine.setReader("session", "ev/a");
+    List<String> expected = new ArrayList<>(Collections.nCopies(40, "a"));
+    for (String text : expected) {
+      engine.publish("ev/a", text);
+      engine.publish("ev/b", "before");
+    }
+    engine.broker.addFilter(session.consumer, filter);
+    engine.publish("ev/b", "after");
+    expected.add("after");
+
+    restart(fromCheckpoint);
+
+    assertThat(readAll(engine.setReader("session"))).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"running", "replay", "checkpoint"})
+  void aNameKeepsItsBacklogWhenAnotherFilterTakesOver(String state) {
+    Reader session = engine.setReader("session", "ev/a/+");
+    List.of("ev/a/1", "ev/a/2", "ev/b/1").forEach(name -> engine.publish(name, name));
+    engine.broker.addFilter(session.consumer, "ev/+/1");
+    engine.broker.removeFilter(session.consumer, "ev/a/+");
+    engine.publish("ev/b/1", "new");
+
+    if (!state.equals("running")) {
+      restart(state.equals("checkpoint"));
+      session = engine.setReader("session");
+    }
+
+    assertThat(readAll(session)).containsExactly("ev/a/1", "new");
+  }
+
+  @Test
+  void aCoveringFilterDoesNotBringBackAMessageOfARemovedOne() {
+    Reader session = engine.setReader("session", "ev/a", "ev/b");
+    engine.publish("ev/b", "unacknowledged");
+    assertThat(session.texts()).containsExactly("unacknowledged");
+    engine.broker.removeFilter(session.consumer, "ev/b");
+    engine.broker.addFilter(session.consumer, "#");
+    engine.publish("ev/b", "new");
+
+    restart(true);
+
+    assertThat(readAll(engine.setReader("session"))).containsExactly("new");
+  }
+
+  @Test
+  void aSeekOfASessionGoesBackBeforeItsFilters() {
+    Reader session = engine.setReader("session", "ev/a");
+    engine.publish("ev/b", "before");
+    engine.broker.addFilter(session.consumer, "ev/b");
+
+    session.consumer.seek(new StartPosition.Earliest());
+
+    assertThat(readAll(session)).containsExactly("before");
   }
 
   @Test

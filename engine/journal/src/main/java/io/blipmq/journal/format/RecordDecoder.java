@@ -70,15 +70,16 @@ public final class RecordDecoder {
               StoredMessageDecoder.decode(payload),
               version == 1 ? 0 : payload.getLong());
       case RecordDescriptor.SETTLE, RecordDescriptor.SETTLE_MORE ->
-          new LogRecord.Settle(
-              payload.getInt(),
-              payload.getInt(),
-              payload.getInt(),
-              type == RecordDescriptor.SETTLE,
-              version == 1 ? payload.getLong() : Varints.get(payload),
-              numbers(payload),
-              version == 1 ? null : OutcomeUpdate.decode(payload),
-              RecordTail.decodeNotBefore(payload));
+          RecordTail.complete(
+              new LogRecord.Settle(
+                  payload.getInt(),
+                  payload.getInt(),
+                  payload.getInt(),
+                  type == RecordDescriptor.SETTLE,
+                  version == 1 ? payload.getLong() : Varints.get(payload),
+                  numbers(payload),
+                  version == 1 ? null : OutcomeUpdate.decode(payload)),
+              payload);
       case RecordDescriptor.DELAY_STORED -> storedDelay(payload);
       case RecordDescriptor.DELAYED_POSITIONS -> positions(payload);
       case RecordDescriptor.TOPIC_CREATED -> topicCreated(version, payload);

@@ -47,7 +47,7 @@ public final class RecordEncoder {
                   + (settle.outcomes() == null
                       ? Long.BYTES
                       : Varints.bytes(settle.floor()) + settle.outcomes().bytes())
-                  + RecordTail.bytes(RecordTail.ofNotBefore(settle.notBeforeMillis()));
+                  + RecordTail.bytes(RecordTail.of(settle));
           case LogRecord.TopicCreated created ->
               Integer.BYTES
                   + TextEncoder.bytes(created.name())
@@ -323,7 +323,7 @@ public final class RecordEncoder {
       encode(settle.ranges(), target);
       outcomes.encode(target);
     }
-    RecordTail.encode(RecordTail.ofNotBefore(settle.notBeforeMillis()), target);
+    RecordTail.encode(RecordTail.of(settle), target);
   }
 
   private void encode(LogRecord.Release release, ByteBuffer target) {

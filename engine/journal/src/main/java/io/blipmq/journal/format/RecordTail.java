@@ -1,6 +1,7 @@
 package io.blipmq.journal.format;
 
 import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.port.LogRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,9 @@ public final class RecordTail {
   /** The time to which a group has yet to skip in a partition, unless it is 0. */
   private static final String NOT_BEFORE = "not-before";
 
+  /** Precedes a session's filter in the name of the offset from which that filter applies. */
+  private static final String FILTER_START = "from:";
+
   /** The offsets of a partition that the journal lacks, unless there are none. */
   private static final String UNLOGGED = "unlogged";
 
@@ -50,17 +54,42 @@ public final class RecordTail {
         : List.of(text.split(",", -1)).stream().map(Long::valueOf).toList();
   }
 
-  /** Returns the named values that store the start time of a settlement. */
-  static Map<String, String> ofNotBefore(long millis) {
-    return millis == 0 ? Map.of() : Map.of(NOT_BEFORE, Long.toString(millis));
+  /** Returns the named values of a settlement: its start time, and the starts of filters. */
+  static Map<String, String> of(LogRecord.Settle settle) {
+    if (settle.notBeforeMillis() == 0 && settle.filterStarts().isEmpty()) {
+      return Map.of();
+    }
+    Map<String, String> tags = new TreeMap<>();
+    settle.filterStarts().forEach((filter, from) -> tags.put(FILTER_START + filter, "" + from));
+    if (settle.notBeforeMillis() != 0) {
+      tags.put(NOT_BEFORE, Long.toString(settle.notBeforeMillis()));
+    }
+    return tags;
   }
 
-  /** Reads the rest of a settlement, and returns its start time. */
-  static long decodeNotBefore(ByteBuffer payload)
+  /** Reads the rest of a settlement, and returns the whole record. */
+  static LogRecord.Settle complete(LogRecord.Settle body, ByteBuffer payload)
       throws MalformedRecordException, NewerRecordException {
-    return payload.hasRemaining()
-        ? Long.parseLong(decode(payload).getOrDefault(NOT_BEFORE, "0"))
-        : 0;
+    if (!payload.hasRemaining()) {
+      return body;
+    }
+    Map<String, String> tags = decode(payload);
+    Map<String, Long> starts = new TreeMap<>();
+    tags.forEach((name, value) -> {
+      if (name.startsWith(FILTER_START)) {
+        starts.put(name.substring(FILTER_START.length()), Long.valueOf(value));
+      }
+    });
+    return new LogRecord.Settle(
+        body.subscription(),
+        body.topic(),
+        body.partition(),
+        body.whole(),
+        body.floor(),
+        body.ranges(),
+        body.outcomes(),
+        Long.parseLong(tags.getOrDefault(NOT_BEFORE, "0")),
+        starts);
   }
 
   /** Returns the named values that store a lap. */
