@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class GapDetector {
   private static final String REMOVED = "the broker no longer has them";
   private static final String PURGED = "their topic was purged";
+  private static final String DAMAGED = "the journal could not read them";
 
   private final Subscription subscription;
   private final Runnable signal;
@@ -184,7 +185,7 @@ final class GapDetector {
       case RETENTION -> "the topic's retention removed them";
       case PURGED -> PURGED;
       case MEMORY -> REMOVED;
-      case DAMAGE -> "the journal could not read them";
+      case DAMAGE -> DAMAGED;
       case ACKNOWLEDGED, REJECTED, RETRIES -> null; // delivered
       case FILTERED, BEFORE_START, SKIPPED -> null; // not asked for
       case CANCELED, DISCARDED -> null; // withdrawn by a client
@@ -213,6 +214,9 @@ final class GapDetector {
   /** Adds a gap if a replay starts at an offset or a time whose messages have been removed. */
   void checkStart(StartPosition from) {
     List<Cursor> cursors = subscription.cursors();
+    if (replay != null) {
+      cursors.forEach(cursor -> checkDamage(cursor, from));
+    }
     if (from instanceof StartPosition.Time) {
       cursors.forEach(cursor -> checkTime(cursor, from));
     } else if (from instanceof StartPosition.Offset(long offset)
@@ -222,6 +226,24 @@ final class GapDetector {
       if (cursor.position() > offset && cursor.topic().equals(subscription.pattern())) {
         add(Missed.CERTAIN, "the broker no longer has offset " + offset);
       }
+    }
+  }
+
+  /** A new cursor that finds a shared page passes its holes before the subscriber has begun. */
+  private void checkDamage(Cursor cursor, StartPosition from) {
+    Partition partition = cursor.partition();
+    long kept = partition.firstKept();
+    if (cursor.position() <= kept || partition.countLost(kept, cursor.position()) == 0) {
+      return;
+    }
+    long first =
+        switch (from) {
+          case StartPosition.Offset(long offset) -> Math.max(kept, offset);
+          case StartPosition.Time(Instant time) -> partition.placeAt(time.toEpochMilli()).offset();
+          default -> kept;
+        };
+    if (first < cursor.position() && partition.countLost(first, cursor.position()) > 0) {
+      add(Missed.POSSIBLE, DAMAGED);
     }
   }
 

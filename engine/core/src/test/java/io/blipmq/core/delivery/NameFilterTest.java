@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
@@ -23,9 +24,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -228,6 +231,29 @@ final class NameFilterTest {
     restart(true);
 
     assertThat(readAll(engine.setReader("session"))).containsExactly("new");
+  }
+
+  @Test
+  @Tag("expects:messages_lost")
+  void everyReplayIsToldOfDamageAtItsStart() {
+    engine.publish("ev/a", "lost");
+    engine.publish("ev/a", "kept");
+    restart(true);
+    Objects.requireNonNull(engine.log).damage(0);
+
+    for (String pattern : List.of("ev/a", ALL, ALL)) {
+      var start = new StartPosition.Earliest();
+      Reader reader = engine.reader(pattern, SubscribeOptions.unnamed().from(start));
+      var options = SubscribeOptions.unnamed();
+      SubscriberState state = SubscriberState.of(reader.consumer, options, true);
+      state.begin(start, engine.services().arrivals().next());
+      List<Gap> gaps = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        state.poll((_, _, _, _, _) -> true, gaps::add, 10, false);
+        engine.settle();
+      }
+      assertThat(gaps).as(pattern).isNotEmpty();
+    }
   }
 
   @Test
