@@ -9,6 +9,7 @@ import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.journal.SimulationThread;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.workload.OrderWorkload;
+import io.blipmq.journal.workload.PatternWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.Queue;
@@ -71,7 +72,8 @@ final class ClusterSimulationTest {
           .contains(RestingTopics.Path.values())
           .contains(LightTopics.Path.values())
           .contains(TailPath.DELIVERED_LIGHT)
-          .contains(OrderWorkload.Path.values());
+          .contains(OrderWorkload.Path.values())
+          .contains(PatternWorkload.Path.values());
     }
   }
 

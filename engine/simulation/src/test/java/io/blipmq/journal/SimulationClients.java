@@ -10,6 +10,7 @@ import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
 import io.blipmq.journal.workload.OneTimeTopicWorkload;
 import io.blipmq.journal.workload.OrderWorkload;
+import io.blipmq.journal.workload.PatternWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
@@ -113,6 +114,9 @@ public final class SimulationClients {
     }
     if (extra % 2 == 1 && OrderWorkload.reachesRows(world)) {
       add(new OrderWorkload(world, random));
+    }
+    if (extra % 5 == 0) {
+      add(new PatternWorkload(world, random));
     }
   }
 

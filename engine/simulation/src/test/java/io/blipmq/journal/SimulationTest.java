@@ -11,6 +11,7 @@ import io.blipmq.core.topic.HistoryRing;
 import io.blipmq.core.topic.SharedPages;
 import io.blipmq.journal.workload.DeadLetterWorkload;
 import io.blipmq.journal.workload.OrderWorkload;
+import io.blipmq.journal.workload.PatternWorkload;
 import io.blipmq.journal.workload.RingWorkload;
 import io.blipmq.journal.workload.StalledViewerWorkload;
 import io.blipmq.testkit.Sizes;
@@ -77,7 +78,8 @@ final class SimulationTest {
                 StalledViewerWorkload.Path.values(),
                 RestingTopics.Path.values(),
                 LightTopics.Path.values(),
-                OrderWorkload.Path.values())
+                OrderWorkload.Path.values(),
+                PatternWorkload.Path.values())
             .flatMap(Stream::of)
             .filter(path -> !UNREACHABLE.contains(path))
             .toList();

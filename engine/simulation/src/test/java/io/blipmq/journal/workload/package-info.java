@@ -1,6 +1,6 @@
 /**
  * The simulation's clients for jobs over HTTP and on connections, lists, streams, schedules,
- * subscribers and history in pages, each with its model.
+ * subscribers, pattern topics and history in pages, each with its model.
  *
  * <p>A client cannot always know what happened: an answer may be lost in a crash, and a backoff has
  * jitter. So a model keeps the set of states that are possible. The broker's answer must be in that
