@@ -27,3 +27,20 @@ device=$(snippet $page mosquitto_sub)
 eval "$device -E"
 blipmq pub tenants/acme/orders boots --token-file acme.jwt >/dev/null
 expect "the order that the session has kept" boots "$(eval "$device -C 1 -W 60")"
+
+expect "the sender" 'jwt:http://127.0.0.1:9400#acme' "$(sh -ec "$(snippet $page blip-sender)")"
+
+began=$(date +%s%3N)
+sh -ec "$(snippet $page 'seq 300')" >/dev/null
+(($(date +%s%3N) - began >= 1000)) || fail "globex was not slowed"
+expect "the last reading" 300 \
+  "$(blipmq sub tenants/globex/readings --from earliest --count 300 --token-file globex.jwt | tail -n 1)"
+
+snippet $page 'bans add' >ban.sh
+prints flooding sh -e ban.sh >/dev/null || fail "the bans are not listed"
+for tenant in acme globex; do
+  prints 'is banned' timeout 60 blipmq pub tenants/$tenant/orders x --token-file $tenant.jwt >/dev/null ||
+    fail "$tenant is not banned"
+done
+sh -ec "$(head -n 1 ban.sh); $(snippet $page 'bans remove')" >/dev/null
+blipmq pub tenants/globex/orders x --token-file globex.jwt >/dev/null
