@@ -101,6 +101,8 @@ final class UnackedMemory {
     if (!unacked.charged) {
       chargeRuns();
       unacked.charged = true;
+      unacked.chargedForLane =
+          subscription.named() && (subscription.ordersByName() || unacked.message.keyOrNull() != null);
       int overhead = overhead(unacked);
       int bytes = overhead + unacked.message.memoryBytes();
       heldBytes += bytes;
@@ -165,7 +167,7 @@ final class UnackedMemory {
 
   private int overhead(UnackedMessage unacked) {
     return ENTRY_BYTES
-        + (unacked.cursor.taken().laneKey(unacked.offset, unacked.message) == null ? 0 : LANE_BYTES)
+        + (unacked.chargedForLane ? LANE_BYTES : 0)
         + (unacked.failure == null
             ? 0
             : Attempts.BYTES + (int) MemoryBudget.textBytes(unacked.failure.detail()));

@@ -33,6 +33,9 @@ final class UnackedMessage extends Timeout {
   /** Whether the message's memory has been charged to the budget. */
   boolean charged;
 
+  /** Whether that charge includes a lane. The order of its group may change meanwhile. */
+ boolean chargedForLane;
+
   /** How many times the message has been delivered. */
   int attempt;
 

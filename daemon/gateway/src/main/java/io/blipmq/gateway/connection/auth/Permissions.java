@@ -267,7 +267,7 @@ public final class Permissions {
   }
 
   private static boolean covers(List<String> permitted, String pattern) {
-    return permitted.stream().anyMatch(wider -> covers(wider, pattern));
+    return permitted.stream().anyMatch(wider -> Patterns.covers(wider, pattern));
   }
 
   /** Whether topics and groups may be created, changed, deleted and inspected. */
@@ -282,36 +282,6 @@ public final class Permissions {
       }
     }
     return false;
-  }
-
-  /** Rewrites a pattern so that it cannot match the empty text, which is not a topic name. */
-  private static String full(String pattern) {
-    return switch (pattern) {
-      case "#" -> "+/#";
-      case "/#" -> "/+/#";
-      default -> pattern;
-    };
-  }
-
-  /** Whether the wider pattern matches every name that the other one matches. */
-  static boolean covers(String wider, String pattern) {
-    if (wider.startsWith("$") != pattern.startsWith("$")) {
-      return false;
-    }
-    String[] wide = wider.split("/", -1);
-    String[] narrow = full(pattern).split("/", -1);
-    for (int i = 0; i < wide.length; i++) {
-      if (wide[i].equals("#")) {
-        return true;
-      }
-      if (i == narrow.length || narrow[i].equals("#")) {
-        return false;
-      }
-      if (!wide[i].equals("+") && !wide[i].equals(narrow[i])) {
-        return false;
-      }
-    }
-    return wide.length == narrow.length;
   }
 
   @Override

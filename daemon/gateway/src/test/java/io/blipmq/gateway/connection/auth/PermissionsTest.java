@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -37,7 +38,7 @@ final class PermissionsTest {
       for (int narrow = 0; narrow < all.size(); narrow++) {
         BitSet missing = (BitSet) matched.get(narrow).clone();
         missing.andNot(matched.get(wide));
-        assertThat(Permissions.covers(all.get(wide), all.get(narrow)))
+        assertThat(Patterns.covers(all.get(wide), all.get(narrow)))
             .as("%s covers %s", all.get(wide), all.get(narrow))
             .isEqualTo(missing.isEmpty());
         covered += missing.isEmpty() ? 1 : 0;
