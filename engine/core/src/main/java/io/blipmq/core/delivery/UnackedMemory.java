@@ -102,7 +102,8 @@ final class UnackedMemory {
       chargeRuns();
       unacked.charged = true;
       unacked.chargedForLane =
-          subscription.named() && (subscription.ordersByName() || unacked.message.keyOrNull() != null);
+          subscription.named()
+              && (subscription.ordersByName() || unacked.message.keyOrNull() != null);
       int overhead = overhead(unacked);
       int bytes = overhead + unacked.message.memoryBytes();
       heldBytes += bytes;

@@ -34,7 +34,7 @@ final class UnackedMessage extends Timeout {
   boolean charged;
 
   /** Whether that charge includes a lane. The order of its group may change meanwhile. */
- boolean chargedForLane;
+  boolean chargedForLane;
 
   /** How many times the message has been delivered. */
   int attempt;
