@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,8 @@ final class BansIT {
   private static final String HASH = Passwords.OLD_USER.substring("old user:".length());
   private static final String PASSWORD = "s3cret";
   private static final String RULES = ";publish=#;subscribe=#;add_sender";
+  private static final String SENSOR =
+      "name=sensor;key=sensor-key;max_bytes_per_second=1024" + RULES;
 
   /** A sample journal; see {@link StoredStateIT}. The text file beside it holds its added key. */
   private static final Path SAMPLE = Path.of("src/test/resources/stored-bans-1");
@@ -49,6 +52,10 @@ final class BansIT {
   }
 
   private void start(String journal) throws Exception {
+    start(journal, Map.of("auth.allowed_api_keys", "root", "auth.keys", SENSOR));
+  }
+
+  private void start(String journal, Map<String, String> apiKeys) throws Exception {
     Path keys = Files.writeString(folder.resolve("keys.json"), provider.keySet());
     String issuer = "issuer=%s;audience=blipmq;jwks_file=%s".formatted(provider.issuer(), keys);
     Map<String, String> options =
@@ -61,10 +68,6 @@ final class BansIT {
             "false",
             "wal.directory",
             folder.resolve(journal).toString(),
-            "auth.allowed_api_keys",
-            "root",
-            "auth.keys",
-            "name=sensor;key=sensor-key;max_bytes_per_second=1024" + RULES,
             "auth.users",
             "name=anna;max_connections=2;password_hash=" + HASH + RULES,
             "auth.jwt",
@@ -73,7 +76,9 @@ final class BansIT {
                 issuer + RULES + ";max_connections=1",
                 issuer + ";require=roles=admin;manage",
                 issuer + ";require=roles=large;max_connections=2"));
-    server = BlipServer.start(ServerConfig.load(Optional.empty(), Map.of(), options));
+    Map<String, String> all = new HashMap<>(options);
+    all.putAll(apiKeys);
+    server = BlipServer.start(ServerConfig.load(Optional.empty(), Map.of(), all));
     root = new ApiClient(server.port(), "root");
   }
 
@@ -178,17 +183,31 @@ final class BansIT {
   }
 
   @Test
+  void aKeyWithoutANameCannotBeBanned() throws Exception {
+    String body = "{\"name\":\"key-b\",\"manage\":true}";
+    var other = new ApiClient(server.port(), root.call(200, "POST", "keys", body).path("key").asString());
+
+    assertThat(other.call(409, "PUT", ban("key-1"), "").toString()).contains("[[auth.keys]]");
+    root.call(200, "PUT", ban("key-b"), "");
+  }
+
+  @Test
   void anAdministratorAlwaysRemains() throws Exception {
+    server.close();
+    start("wal", Map.of("auth.keys", "name=first;key=root;manage"));
     var admin = new ApiClient(server.port(), token("boss", "'roles':['admin','large']"));
 
-    root.call(409, "PUT", ban("key-1"), "");
+    root.call(409, "PUT", ban("first"), "");
     admin.call(409, "PUT", ban(subject("boss")), "");
     admin.call(409, "PUT", ban("claim:roles=admin"), "");
-    assertThat(admin.call(409, "PUT", ban("key-1"), "").toString()).contains("the last API key");
+    assertThat(admin.call(409, "PUT", ban("first"), "").toString()).contains("the last API key");
     root.call(200, "POST", "keys", "{\"name\":\"second\",\"manage\":true}");
-    admin.call(200, "PUT", ban("key-1"), "");
+    admin.call(200, "PUT", ban("first"), "");
     admin.call(409, "PUT", ban("second"), "");
-    root.call(403, "DELETE", ban("key-1"), "");
+    root.call(403, "DELETE", ban("first"), "");
+    assertThat(admin.call(409, "DELETE", "keys/second", "").toString()).contains("lift a ban");
+    admin.call(204, "DELETE", ban("first"), "");
+    admin.call(204, "DELETE", "keys/second", "");
   }
 
   @Test

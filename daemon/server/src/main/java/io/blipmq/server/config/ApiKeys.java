@@ -35,6 +35,7 @@ public final class ApiKeys {
   private final List<Owned> keys = new ArrayList<>();
   private final Map<Digest, Principal> bySaltedDigest = new HashMap<>();
   private final Map<String, Owned> byName = new HashMap<>();
+  private final int unnamed;
   private final String salt;
   private final Principal anonymous;
   private final boolean users;
@@ -93,6 +94,7 @@ public final class ApiKeys {
   ApiKeys(List<String> full, List<KeyEntry> entries, boolean users, String tokenSecret) {
     this.tokenSecret = TokenSecret.of(tokenSecret);
     this.users = users;
+    this.unnamed = full.size();
     this.salt = full.isEmpty() && entries.isEmpty() ? "" : Salt.OF_PROCESS;
     for (int i = 0; i < full.size(); i++) {
       add(stripped(full.get(i)), new Principal("key-" + (i + 1), Permissions.ALL));
@@ -171,6 +173,11 @@ public final class ApiKeys {
         .distinct()
         .map(one -> new Secret(one.digest().toString(), one.isShort()))
         .toList();
+  }
+
+  /** Returns whether a name is only a key's place in the list of keys that permit everything. */
+  public boolean isUnnamed(String name) {
+    return keys.stream().limit(unnamed).anyMatch(one -> one.owner().name().equals(name));
   }
 
   /** Returns the principals of all keys. */

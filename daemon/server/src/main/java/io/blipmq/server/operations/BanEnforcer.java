@@ -32,7 +32,10 @@ public final class BanEnforcer implements BanList.Enforcer {
     }
   }
 
-  /** Refuses a mistyped name, which would shut out nobody, and the last key that may manage. */
+  /**
+   * Refuses a mistyped name, which would shut out nobody, a name that can pass to another key, and
+   * the last key that may manage.
+   */
   @Override
   public void check(String login) {
     if (login.startsWith(Ban.CLAIM_PREFIX)) {
@@ -46,9 +49,14 @@ public final class BanEnforcer implements BanList.Enforcer {
               + "; use a name that blipmq connections shows, such as user:NAME, cert:NAME or"
               + " jwt:ISSUER#SUBJECT");
     }
-    if (found.get().permissions().mayManage()
-        && keys.administrators()
-            .allMatch(key -> key.name().equals(login) || keys.bans().find(key).isPresent())) {
+    if (keys.isUnnamed(login)) {
+      throw new BlipException.Conflict(
+          login
+              + " is only a place in auth.allowed_api_keys, so its ban would pass to another key"
+              + " when that list changes; remove the key there, or name it in an [[auth.keys]]"
+              + " table, and restart the broker");
+    }
+    if (keys.isLastAdministrator(found.get())) {
       throw new BlipException.Conflict(
           login + " is the last API key that may manage the broker; add another one first");
     }

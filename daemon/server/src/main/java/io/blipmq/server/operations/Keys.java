@@ -210,10 +210,17 @@ public final class Keys implements Authenticator {
     return configured.count() + added.size();
   }
 
-  /** Returns the keys that may manage the broker. */
-  Stream<Principal> administrators() {
-    return Stream.concat(configured.all().stream(), added.values().stream())
-        .filter(key -> key.permissions().mayManage());
+  /** Returns whether a login may manage the broker, and no other key can. */
+  boolean isLastAdministrator(Principal login) {
+    return login.permissions().mayManage()
+        && Stream.concat(configured.all().stream(), added.values().stream())
+            .filter(key -> key.permissions().mayManage())
+            .allMatch(key -> key.name().equals(login.name()) || bans.find(key).isPresent());
+  }
+
+  /** Returns whether a name is only a key's place in {@code auth.allowed_api_keys}. */
+  boolean isUnnamed(String name) {
+    return configured.isUnnamed(name);
   }
 
   /** Returns whether a key belongs to the configuration, and so cannot be changed at run time. */
@@ -289,8 +296,8 @@ public final class Keys implements Authenticator {
    * @param stored notified when the revocation is durable; if the journal refuses it, the key is
    *     valid again
    * @return false if no key was added with this name
-   * @throws BlipException.Conflict if the key is in the configuration, or is the last key of a
-   *     broker whose configuration has none
+   * @throws BlipException.Conflict if the key is in the configuration, is the last key of a broker
+   *     whose configuration has none, or is the last one that can lift a ban
    */
   synchronized boolean revoke(String name, MessageLog.AppendListener stored) {
     if (configured.named(name).isPresent()) {
@@ -311,6 +318,13 @@ public final class Keys implements Authenticator {
     }
     ApiKeys.Digest digest = ApiKeys.Digest.parse(KeyDraft.of(name, entry).digest);
     Principal principal = Objects.requireNonNull(added.get(digest));
+    // Any ban counts, because nobody can list the administrators whom a claim's ban covers.
+    if (bans.anyHolds() && isLastAdministrator(principal)) {
+      throw new BlipException.Conflict(
+          name
+              + " is the last API key that can lift a ban; add another key that may manage the"
+              + " broker, or remove the bans first");
+    }
     forget(digest, principal);
     Runnable undo =
         () -> {

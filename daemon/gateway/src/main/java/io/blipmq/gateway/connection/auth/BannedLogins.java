@@ -64,6 +64,13 @@ public final class BannedLogins {
         .findFirst();
   }
 
+  /** Returns whether any ban holds now. */
+  public boolean anyHolds() {
+    Instant now = clock.instant();
+    return Stream.concat(byName.values().stream(), byClaim.values().stream())
+        .anyMatch(ban -> ban.holdsAt(now));
+  }
+
   /** Throws {@link BlipException.NotPermitted} if a principal is banned. */
   public void check(Principal principal) {
     Optional<Ban> ban = find(principal);
