@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.gateway.connection.SessionIds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +63,7 @@ final class ClientSearchIT {
         RedisPeer redis = new RedisPeer(follower.port())) {
       redis.call("AUTH till");
       assertThat(get("connections?search=PUMP").findValuesAsString("client"))
-          .containsExactly("Pump-1", "pump-2");
+          .containsExactly(SessionIds.of("Pump-1", ANNA), SessionIds.of("pump-2", BOB));
       assertThat(get("connections?search=til&sort=id").findValuesAsString("protocol"))
           .containsExactly("mqtt", "redis");
       assertThat(get("sessions?search=bob").findValuesAsString("owner")).containsExactly(BOB);
@@ -88,7 +89,23 @@ final class ClientSearchIT {
       delete("connections?client=d7").expect(200);
       anna.closed();
       delete("connections?client=d7").expect(404);
-      assertThat(get("connections?search=d7").findValuesAsString("client")).containsExactly("d70");
+      assertThat(get("connections?search=d7").findValuesAsString("client")).containsExactly(SessionIds.of("d70", BOB));
+    }
+  }
+
+  @Test
+  void aListedClientNeverNamesTheSessionOfAnotherLogin() {
+    device("till", "d7").disconnect();
+    device(BOB, "d8").disconnect();
+    try (MqttPeer _ = device(ANNA, "d7");
+        MqttPeer _ = MqttPeer.keyed(follower.port(), 4, "till", "d8", true)) {
+      String listed = get("connections?search=anna").findValuesAsString("client").getFirst();
+      assertThat(get("connections?search=" + listed).findValuesAsString("principal"))
+          .containsExactly(ANNA);
+      delete("sessions/" + listed).expect(204);
+      delete("sessions/d8").problem(409, 409);
+
+      assertThat(get("sessions").findValuesAsString("owner")).containsExactly("till", BOB);
     }
   }
 

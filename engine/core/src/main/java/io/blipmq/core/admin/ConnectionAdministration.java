@@ -60,7 +60,15 @@ record ConnectionAdministration(
     if (found.stream().anyMatch(one -> one.id().equals(client))) {
       return Optional.of(client);
     }
-    refuseSeveral(client, found.stream().map(SessionInfo::principal));
+    if (!found.isEmpty() && principal.isEmpty()) {
+      // The caller may mean a connected client that has no stored session.
+      Stream<String> connected =
+          directory
+              .connections()
+              .filter(one -> one.client().equals(client))
+              .map(ConnectionInfo::principal);
+      refuseSeveral(client, Stream.concat(found.stream().map(SessionInfo::principal), connected));
+    }
     return found.stream().map(SessionInfo::id).findFirst();
   }
 

@@ -68,6 +68,11 @@ final class ConnectionRequests {
     long id() {
       return connection.id();
     }
+
+    boolean matches(ClientSearch search) {
+      return search.matches(info.client(), info.principal())
+          || search.text().equals(connection.client());
+    }
   }
 
   static void list(Exchange exchange) {
@@ -82,7 +87,7 @@ final class ConnectionRequests {
           exchange.services().connections().all().stream()
               .filter(one -> one.id() > after)
               .map(Row::new)
-              .filter(row -> search.matches(row.info().client(), row.info().principal()))
+              .filter(row -> row.matches(search))
               .sorted(order(sort, !page.after().isEmpty()))
               .limit(page.limit() + (sort.equals("id") ? 1L : 0))
               .toList();
@@ -125,8 +130,9 @@ final class ConnectionRequests {
     ClientConnection one = row.connection();
     json.beginObject().name("id").value(one.id()).name("peer").value(one.address());
     json.name("protocol").value(one.protocol()).name("principal").value(one.principal().name());
-    if (!row.info().client().isEmpty()) {
-      json.name("client").value(row.info().client());
+    // The session's identifier, which names one session even if logins share a client ID.
+    if (!one.client().isEmpty()) {
+      json.name("client").value(one.client());
     }
     json.name("since").value(one.since().toString());
     json.name("received_bytes").value(row.receivedBytes());
