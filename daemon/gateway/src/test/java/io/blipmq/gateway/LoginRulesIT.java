@@ -331,6 +331,19 @@ final class LoginRulesIT {
   }
 
   @Test
+  void aWillCountsAtConnectAndIsRefusedDuringADebt() throws IOException {
+    start(BYTE_A_SECOND);
+    String connect = packet(0x10, field("MQTT") + "\4\6\0\0" + field("c") + field("t") + field(LARGE));
+    Socket first = socket(connect);
+    assertThat(read(first, 4)).isEqualTo("\40\2\0\0");
+
+    assertThat(read(socket(connect), 4)).isEqualTo("\40\2\0\3");
+    assertThat(read(socket(mqttConnect("other", 0)), 4)).isEqualTo("\40\2\0\0");
+    first.close();
+    awaitStored(1);
+  }
+
+  @Test
   void neitherSideOfAHeldConnectionFindsItDead() throws IOException {
     start(BYTE_A_SECOND);
     String publish = packet(0x30, field("t") + LARGE);

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Permissions;
@@ -228,6 +229,18 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
       seat.leave();
       seat = null;
     }
+  }
+
+  /**
+   * Counts a message that the broker will publish for the client later, when it cannot slow the
+   * client any more. Counts nothing, and returns false, if the login is above its rate.
+   */
+  protected final boolean prepay(Message message) {
+    if (seat != null && seat.spend(0, 0) > 0) {
+      return false;
+    }
+    spend(1, SentMessages.bytes(message));
+    return true;
   }
 
   private void spend(int messages, long bytes) {

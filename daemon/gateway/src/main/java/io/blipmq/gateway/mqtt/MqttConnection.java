@@ -183,6 +183,7 @@ final class MqttConnection extends StreamConnection {
         throw ConnectAdmission.refusal(opening.credentials(), refusal.get());
       }
       var admitted = ConnectAdmission.of(opening, access(), services(), mqttContext);
+      chargeWill(opening.will());
       connectAdmission = admitted;
       introduced(admitted.clientId());
       reader.maxBytes(maxPacketBytes());
@@ -198,6 +199,21 @@ final class MqttConnection extends StreamConnection {
       fail(e.reasonCode(), e.text());
     } catch (BlipException e) {
       fail(Reasons.ofPublish(e.code()), e);
+    }
+  }
+
+  /** Counts a will toward the login's rate, which a client could otherwise evade by reconnecting. */
+  private void chargeWill(ClientPacket.@Nullable Will will) {
+    if (will != null
+        && access().meter() != null
+        && !Wills.isDropped(will)
+        && !prepay(MessageMapping.message(will.message(), null, 0))) {
+      throw MalformedPacketException.of(
+          ReasonCode.SERVER_BUSY,
+          "%s has reached its rate%s; connect again later, or without a will"
+              .formatted(
+                  access().principal().name(),
+                  access().principal().permissions().policy().rates().suffix()));
     }
   }
 
