@@ -89,7 +89,8 @@ final class ClientSearchIT {
       delete("connections?client=d7").expect(200);
       anna.closed();
       delete("connections?client=d7").expect(404);
-      assertThat(get("connections?search=d7").findValuesAsString("client")).containsExactly(SessionIds.of("d70", BOB));
+      assertThat(get("connections?search=d7").findValuesAsString("client"))
+          .containsExactly(SessionIds.of("d70", BOB));
     }
   }
 

@@ -333,7 +333,8 @@ final class LoginRulesIT {
   @Test
   void aWillCountsAtConnectAndIsRefusedDuringADebt() throws IOException {
     start(BYTE_A_SECOND);
-    String connect = packet(0x10, field("MQTT") + "\4\6\0\0" + field("c") + field("t") + field(LARGE));
+    String connect =
+        packet(0x10, field("MQTT") + "\4\6\0\0" + field("c") + field("t") + field(LARGE));
     Socket first = socket(connect);
     assertThat(read(first, 4)).isEqualTo("\40\2\0\0");
 

@@ -185,7 +185,8 @@ final class BansIT {
   @Test
   void aKeyWithoutANameCannotBeBanned() throws Exception {
     String body = "{\"name\":\"key-b\",\"manage\":true}";
-    var other = new ApiClient(server.port(), root.call(200, "POST", "keys", body).path("key").asString());
+    var other =
+        new ApiClient(server.port(), root.call(200, "POST", "keys", body).path("key").asString());
 
     assertThat(other.call(409, "PUT", ban("key-1"), "").toString()).contains("[[auth.keys]]");
     root.call(200, "PUT", ban("key-b"), "");

@@ -202,7 +202,9 @@ final class MqttConnection extends StreamConnection {
     }
   }
 
-  /** Counts a will toward the login's rate, which a client could otherwise evade by reconnecting. */
+  /**
+   * Counts a will toward the login's rate, which a client could otherwise evade by reconnecting.
+   */
   private void chargeWill(ClientPacket.@Nullable Will will) {
     if (will != null
         && access().meter() != null
