@@ -21,6 +21,7 @@ final class PatternTopicCommandsIT {
 
   private Run run(int exitCode, String command, String input) {
     Run run = served.run().input(input);
+    run.interactive = command.startsWith("sub");
     assertThat(run.exit(command.split(" ", 0))).as(run.errText()).isEqualTo(exitCode);
     return run;
   }
@@ -45,6 +46,19 @@ final class PatternTopicCommandsIT {
 
     assertThat(names(out("topics --json"))).containsExactly("orders/#");
     assertThat(out("stats orders/#")).contains("100 messages or 30d");
+    assertThat(names(out("sub orders/# --from earliest --count 2 --format json")))
+        .containsExactly("orders/1", "orders/2");
+    Run one = run(0, "sub orders/2 --group g --count 1", "");
+    assertThat(one.outText()).isEqualTo("b\n");
+    assertThat(one.errText()).contains("new group").doesNotContain("new topic", "of 2 messages");
+    for (String verb : List.of("purge", "delete", "create")) {
+      Run refused = served.run();
+      assertThat(refused.exit("topics", verb, "orders/1")).isNotZero();
+      assertThat(refused.errText()).contains("pattern topic orders/#");
+    }
+    assertThat(out("topics purge orders/#")).startsWith("2 messages of topic orders/# deleted");
+    out("topics delete orders/#");
+    assertThat(out("topics --json")).isEmpty();
   }
 
   @Test

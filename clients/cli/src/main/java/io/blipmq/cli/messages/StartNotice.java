@@ -7,6 +7,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.GroupOptions;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.List;
  */
 record StartNotice(String pattern, SubscribeOptions options, String group, boolean isNew) {
   private static final StartPosition LATEST = new StartPosition.Latest();
+  private static final String NEW_TOPIC = "new topic and group, ";
   private static final String ONLY_NEW =
       "waiting for new messages; --from earliest shows older ones";
 
@@ -45,7 +47,7 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
         return new StartNotice(pattern, options, "new group, ", true);
       }
     } catch (BlipException.TopicNotFound e) {
-      return new StartNotice(pattern, options, "new topic and group, ", true);
+      return new StartNotice(pattern, options, NEW_TOPIC, true);
     } catch (BlipException.NotPermitted e) {
       // This key may read but not list groups, so it is unknown whether the group is new.
     }
@@ -76,12 +78,16 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
       return ONLY_NEW;
     }
     long lag = positions.stream().mapToLong(Position::lag).sum();
+    // The positions in a pattern topic count other names too.
+    boolean amongOthers =
+        positions.stream().anyMatch(at -> !Patterns.covers(pattern, at.topic()));
+    String who = amongOthers && group.equals(NEW_TOPIC) ? "new group, " : group;
     if (lag == 0) {
-      return group + "waiting for new messages";
+      return who + "waiting for new messages";
     }
-    String messages = Plural.of(lag, "message");
+    String messages = (amongOthers ? "at most " : "") + Plural.of(lag, "message");
     return isNew && options.start().isEmpty()
-        ? group + "starting at the earliest of " + messages
-        : group + messages + " to read";
+        ? who + "starting at the earliest of " + messages
+        : who + messages + " to read";
   }
 }
