@@ -1,5 +1,7 @@
 package io.blipmq.client;
 
+import java.util.Collections;
+import org.jspecify.annotations.Nullable;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
@@ -28,11 +30,16 @@ final class PublishFrame {
   private static final int INITIAL_SPARE_BYTES = 256;
 
   private final PublishLane lane;
+  private final String topic;
   private final Kind kind;
   private final long begunNanos;
   private final ByteBuf bytes;
   private final List<PublishWaiter> waiters = new ArrayList<>();
   private final List<RequestLifetime> requests = new ArrayList<>();
+
+  /** The topic of each message; null while all have that of the frame. */
+  private @Nullable List<String> names;
+
   private int count;
   private long quotaBytes;
   private long id;
@@ -54,7 +61,8 @@ final class PublishFrame {
     }
   }
 
-  PublishFrame(PublishLane lane, Kind kind, long nowNanos, int expectedBytes) {
+  PublishFrame(PublishLane lane, String topic, Kind kind, long nowNanos, int expectedBytes) {
+    this.topic = topic;
     this.lane = lane;
     this.kind = kind;
     begunNanos = nowNanos;
@@ -62,11 +70,13 @@ final class PublishFrame {
     writeHeader(0, 0, 0);
   }
 
-  /** Returns whether a message of this kind and maximum size may join the frame now. */
-  boolean accepts(Kind theirs, long maxBytes, long nowNanos, ServerLimits limits) {
+  /** Returns whether a message of this name, kind and maximum size may join the frame now. */
+  boolean accepts(String name, Kind theirs, long maxBytes, long nowNanos, ServerLimits limits) {
+    long nameBytes = name.equals(topicOf(count - 1)) ? 0 : 2 + 3L * name.length();
     return !kind.unit()
         && kind.equals(theirs)
-        && size() + maxBytes <= limits.frameBytes()
+        && (nameBytes == 0 || lane.mixesNames())
+        && size() + nameBytes + maxBytes <= limits.frameBytes()
         && Math.abs(nowNanos - begunNanos) <= kind.terms().deadlineNanos() / DEADLINE_PARTS;
   }
 
@@ -75,24 +85,40 @@ final class PublishFrame {
    *
    * @throws BlipException.InvalidRequest if its key or a header's name is too long for the protocol
    */
-  void append(Message message) {
+  void append(String name, Message message) {
     int before = bytes.writerIndex();
     boolean whole = false;
     try {
       PublishEncoder.append(bytes, message);
+      int payloadIndex = size() - message.size();
+      noteName(name, before);
       whole = true;
       count++;
       boolean offered = kind.isOffer() && message.ttlMillis() > 0 && message.delayMillis() == 0;
       if (offered || RequestLifetime.appliesTo(message, kind.terms())) {
         requests.add(
             new RequestLifetime(
-                size() - message.size(), message.createdMillis(), message.ttlMillis(), offered));
+                payloadIndex, message.createdMillis(), message.ttlMillis(), offered));
       }
     } finally {
       if (!whole) {
         bytes.writerIndex(before);
       }
     }
+  }
+
+  private void noteName(String name, int messageIndex) {
+    if (!name.equals(topicOf(count - 1))) {
+      PublishEncoder.name(bytes, messageIndex, name);
+      names = names == null ? new ArrayList<>(Collections.nCopies(count, topic)) : names;
+    }
+    if (names != null) {
+      names.add(name);
+    }
+  }
+
+  private String topicOf(int message) {
+    return names == null ? topic : names.get(message);
   }
 
   /** Registers the waiter and the quota of the messages appended since the last call. */
@@ -142,7 +168,7 @@ final class PublishFrame {
             sequence,
             kind.terms().waits(),
             kind.terms().routing()),
-        lane.topicUtf8());
+        lane.utf8(topic));
   }
 
   /** Completes the waiters with the results of a CONFIRM frame, in order. Event loop. */
@@ -176,8 +202,8 @@ final class PublishFrame {
 
   private void refuse(int code, int from, int to) {
     ErrorCode error = ErrorCode.of(code);
-    String reason = "topic " + lane.topic() + " did not accept the message: " + error.text();
     for (int i = from; i < to; i++) {
+      String reason = "topic " + topicOf(i) + " did not accept the message: " + error.text();
       waiters.get(i).refused(error, reason);
     }
   }
@@ -215,7 +241,7 @@ final class PublishFrame {
     fail(
         new BlipException.TimedOut(
             "no confirmation from topic "
-                + lane.topic()
+                + (names == null ? topic : lane.topic())
                 + " within "
                 + kind.terms().deadlineMillis()
                 + " ms; the message may or may not have been accepted"));
@@ -228,6 +254,11 @@ final class PublishFrame {
 
   long deadlineNanos() {
     return begunNanos + kind.terms().deadlineNanos();
+  }
+
+  /** Returns the topic of the first message. */
+  String topic() {
+    return topic;
   }
 
   PublishLane lane() {

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A topic has one lane for all QoS levels and options, which preserves the order: a message that
  * cannot join the open frame closes it and opens the next one.
  *
+ * <p>The lane of a pattern topic takes the messages of all its names. A name's own lane passes its
+ * messages on to that one from the moment at which it is empty, so none overtakes another.
+ *
  * <p>A publisher wakes the event loop whenever it begins or closes a frame, so the loop overlooks
  * no frame and no deadline. A message that only joins the open frame needs no wake-up.
  */
@@ -30,6 +33,8 @@ final class PublishLane {
   private final Deque<PublishFrame> frames = new ArrayDeque<>(1);
   private @Nullable PublishFrame open;
   private @Nullable BlipException refusal;
+  private @Nullable PublishLane heir;
+  private volatile boolean mixesNames;
   private int lastBytes;
 
   /** No queued frame expires before this time. */
@@ -55,8 +60,23 @@ final class PublishLane {
     return producer;
   }
 
-  byte[] topicUtf8() {
-    return topicUtf8;
+  /** Returns the lane's topic, or one of its names, in UTF-8. */
+  byte[] utf8(String name) {
+    return name.equals(topic) ? topicUtf8 : name.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns whether a frame may have the messages of several names. */
+  boolean mixesNames() {
+    return mixesNames;
+  }
+
+  void mixNames(boolean allowed) {
+    mixesNames = allowed;
+  }
+
+  /** Sets the lane of the pattern topic that stores this lane's name. */
+  synchronized void passOnTo(PublishLane shared) {
+    heir = shared;
   }
 
   /**
@@ -67,28 +87,35 @@ final class PublishLane {
    * @throws BlipException if the messages are refused; none is appended then
    */
   void append(
+      String name,
       List<Message> messages,
       PublishFrame.Kind kind,
       long room,
       long begunNanos,
       PublishWaiter waiter) {
     boolean alone = kind.unit() || kind.producer() != 0 || needsOwnFrame(messages.getFirst(), room);
-    boolean wake;
+    boolean wake = false;
+    PublishLane shared;
     synchronized (this) {
       if (refusal != null) {
         throw refusal;
       }
-      PublishFrame before = open;
-      PublishFrame frame = join(messages, kind, room, begunNanos, alone);
-      frame.waits(waiter, room);
-      if (alone
-          || frame.size() >= publisher.batchBytes()
-          || frame.count() >= PublishFrame.MAX_COUNT) {
-        open = null;
+      shared = frames.isEmpty() ? heir : null;
+      if (shared == null) {
+        PublishFrame before = open;
+        PublishFrame frame = join(name, messages, kind, room, begunNanos, alone);
+        frame.waits(waiter, room);
+        if (alone
+            || frame.size() >= publisher.batchBytes()
+            || frame.count() >= PublishFrame.MAX_COUNT) {
+          open = null;
+        }
+        wake = frame != before || open == null;
       }
-      wake = frame != before || open == null;
     }
-    if (wake) {
+    if (shared != null) {
+      shared.append(name, messages, kind, room, begunNanos, waiter);
+    } else if (wake) {
       publisher.wake(this);
     }
   }
@@ -103,13 +130,13 @@ final class PublishLane {
   }
 
   private PublishFrame join(
-      List<Message> messages, PublishFrame.Kind kind, long room, long begunNanos, boolean alone) {
+      String name, List<Message> messages, PublishFrame.Kind kind, long room, long begunNanos, boolean alone) {
     PublishFrame frame = open;
-    if (!alone && frame != null && frame.accepts(kind, room, begunNanos, publisher.limits())) {
-      frame.append(messages.getFirst());
+    if (!alone && frame != null && frame.accepts(name, kind, room, begunNanos, publisher.limits())) {
+      frame.append(name, messages.getFirst());
       return frame;
     }
-    PublishFrame begun = begin(messages, kind, alone ? room : room + likelyBytes(), begunNanos);
+    PublishFrame begun = begin(name, messages, kind, alone ? room : room + likelyBytes(), begunNanos);
     if (frames.isEmpty() || begun.deadlineNanos() - earliestNanos < 0) {
       earliestNanos = begun.deadlineNanos();
     }
@@ -124,13 +151,13 @@ final class PublishLane {
   }
 
   private PublishFrame begin(
-      List<Message> messages, PublishFrame.Kind kind, long expectedBytes, long nowNanos) {
+      String name, List<Message> messages, PublishFrame.Kind kind, long expectedBytes, long nowNanos) {
     int expected = (int) Math.min(Integer.MAX_VALUE / 2, expectedBytes);
-    PublishFrame frame = new PublishFrame(this, kind, nowNanos, expected);
+    PublishFrame frame = new PublishFrame(this, name, kind, nowNanos, expected);
     boolean fits = false;
     try {
       for (Message message : messages) {
-        frame.append(message);
+        frame.append(name, message);
       }
       int most = publisher.limits().frameBytes();
       if (frame.size() > most) {

@@ -1,5 +1,8 @@
 package io.blipmq.client;
 
+import java.util.stream.Stream;
+import java.util.concurrent.CopyOnWriteArrayList;
+import io.blipmq.api.TopicName;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
@@ -17,10 +20,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A lane lives as long as a topic handle or a pending frame refers to it, so a topic never has
  * two lanes whose frames could overtake each other. The newest lanes are kept even without that,
  * because each new lane is a new producer that the broker has to remember.
+ *
+ * <p>The names of a pattern topic share its lane, and so cost nothing each. A name never leaves
+ * that lane, even if the pattern topic is deleted: the broker finds each message's topic by its
+ * name.
  */
 final class PublishLanes {
   /** As many as the producers that a broker remembers. */
   static final int MAX_UNUSED = 10_000;
+
+  /** Each new handle is compared with all patterns. */
+  private static final int MAX_SHARED = 64;
 
   private final Function<String, PublishLane> factory;
   private final Map<String, Entry> byTopic = new ConcurrentHashMap<>();
@@ -28,6 +38,9 @@ final class PublishLanes {
 
   /** Guarded by this object's lock. */
   private final Deque<PublishLane> newest = new ArrayDeque<>();
+
+  /** The lanes of pattern topics. Only grows, under this object's lock. */
+  private final List<PublishLane> shared = new CopyOnWriteArrayList<>();
 
   private static final class Entry extends WeakReference<PublishLane> {
     final String topic;
@@ -44,8 +57,51 @@ final class PublishLanes {
 
   /** Returns the lane of a topic, and creates it if there is none. */
   PublishLane of(String topic) {
-    PublishLane lane = find(topic);
+    PublishLane lane = ownOrShared(topic);
     return lane == null ? create(topic) : lane;
+  }
+
+  /** Looks for the own lane last, because none is created once the shared one is there. */
+  private @Nullable PublishLane ownOrShared(String topic) {
+    PublishLane common = sharedBy(topic);
+    PublishLane own = find(topic);
+    return own == null ? common : own;
+  }
+
+  private @Nullable PublishLane sharedBy(String topic) {
+    for (PublishLane lane : shared) {
+      if (TopicName.matches(lane.topic(), topic)) {
+        return lane;
+      }
+    }
+    return null;
+  }
+
+  /** Lets the names of a pattern topic share frames; returns false if they already could or cannot. */
+  synchronized boolean share(String pattern) {
+    for (PublishLane lane : shared) {
+      if (lane.topic().equals(pattern)) {
+        boolean before = lane.mixesNames();
+        lane.mixNames(true);
+        return !before;
+      }
+    }
+    if (shared.size() == MAX_SHARED) {
+      return false;
+    }
+    PublishLane common = factory.apply(pattern);
+    common.mixNames(true);
+    shared.add(common);
+    own()
+        .filter(lane -> common.equals(sharedBy(lane.topic())))
+        .forEach(lane -> lane.passOnTo(common));
+    newest.removeIf(lane -> TopicName.matches(pattern, lane.topic()));
+    return true;
+  }
+
+  /** Gives each frame one name, until the broker of a new connection has shown that it takes more. */
+  void stopMixing() {
+    shared.forEach(lane -> lane.mixNames(false));
   }
 
   private @Nullable PublishLane find(String topic) {
@@ -57,7 +113,7 @@ final class PublishLanes {
     while (collected.poll() instanceof Entry gone) {
       byTopic.remove(gone.topic, gone);
     }
-    PublishLane lane = find(topic);
+    PublishLane lane = ownOrShared(topic);
     if (lane == null) {
       lane = factory.apply(topic);
       byTopic.put(topic, new Entry(lane, collected));
@@ -71,6 +127,10 @@ final class PublishLanes {
 
   /** Returns the lanes that exist now. */
   List<PublishLane> all() {
-    return byTopic.values().stream().map(Entry::get).filter(Objects::nonNull).toList();
+    return Stream.concat(own(), shared.stream()).toList();
+  }
+
+  private Stream<PublishLane> own() {
+    return byTopic.values().stream().map(Entry::get).filter(Objects::nonNull);
   }
 }

@@ -25,9 +25,11 @@ final class PublishWindow {
   private final Timing timing;
   private final ClientConfig config;
   private final SendQuota quota;
+  private final PublishLanes lanes;
   private final Map<Long, PublishFrame> unconfirmed = new LinkedHashMap<>();
   private final SequencedSet<PublishLane> waiting = new LinkedHashSet<>();
   private @Nullable Connection connection;
+  private @Nullable PatternSearch search;
   private long lastId;
   private long bytesInFlight;
   private boolean heldBack;
@@ -35,7 +37,8 @@ final class PublishWindow {
   private long timerNanos;
   private @Nullable Runnable afterAnswer;
 
-  PublishWindow(EventLoop loop, Timing timing, ClientConfig config, SendQuota quota) {
+  PublishWindow(EventLoop loop, Timing timing, ClientConfig config, SendQuota quota, PublishLanes lanes) {
+    this.lanes = lanes;
     this.loop = loop;
     this.timing = timing;
     this.config = config;
@@ -45,7 +48,9 @@ final class PublishWindow {
   /** Resends the unconfirmed frames on a new connection, and then sends the queued ones. */
   void connected(Connection fresh) {
     assert loop.inEventLoop();
+    lanes.stopMixing();
     connection = fresh;
+    search = new PatternSearch(fresh, lanes);
     List<PublishFrame> again = new ArrayList<>(unconfirmed.values());
     for (PublishFrame frame : again) {
       if (frame.isOffer() && frame.deadlineNanos() - timing.nanoTime() <= 0) {
@@ -75,6 +80,7 @@ final class PublishWindow {
   /** Stops sending. Unconfirmed frames wait for the next connection. */
   void disconnected() {
     connection = null;
+    search = null;
     bytesInFlight = 0;
     unconfirmed.values().forEach(frame -> frame.lane().resetInFlight());
   }
@@ -117,6 +123,9 @@ final class PublishWindow {
         break;
       }
       write(to, frame);
+      if (search != null) {
+        search.sent(frame);
+      }
       wrote = true;
     }
     waiting.remove(lane);

@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * producer of its own, because the broker remembers only the highest number of each producer, and
  * topics advance at different rates.
  *
+ * <p><b>Pattern topics.</b> Once a {@link PatternSearch} has found one, its names share one lane,
+ * and so its frames and its producer id.
+ *
  * <p><b>Threads.</b> The lanes' lock is the only one between publishers and the event loop. A
  * publisher that has a frame for the loop first adds its lane to {@code wakened}, then sets {@code
  * scheduled} and, if it was not set, wakes the loop; the loop first clears {@code scheduled}, then
@@ -61,7 +64,7 @@ final class Publisher {
     this.quota = quota;
     lanes =
         new PublishLanes(name -> new PublishLane(this, name, random.nextLong(1, Long.MAX_VALUE)));
-    window = new PublishWindow(loop, timing, config, quota);
+    window = new PublishWindow(loop, timing, config, quota, lanes);
     noRoomNow =
         "the buffer of "
             + quota.limitBytes()
@@ -101,7 +104,7 @@ final class Publisher {
    * BlipException.QueueFull}. An interrupt ends the wait, and the interrupt status stays set.
    */
   void publish(
-      PublishLane lane, List<Message> messages, PublishFrame.Kind kind, PublishWaiter waiter) {
+      PublishLane lane, String topic, List<Message> messages, PublishFrame.Kind kind, PublishWaiter waiter) {
     Message.published(messages);
     ServerLimits most = limits;
     long bytes = 0;
@@ -125,7 +128,7 @@ final class Publisher {
       }
     }
     try {
-      lane.append(messages, kind, bytes, begunNanos, waiter);
+      lane.append(topic, messages, kind, bytes, begunNanos, waiter);
     } catch (BlipException e) {
       quota.give(bytes);
       waiter.failed(e);

@@ -61,7 +61,7 @@ final class RemoteTopic
     clientSession
         .publisher()
         .publish(
-            lane,
+            lane, name,
             List.of(message.forPublishing()),
             kind(message, atLeastOnce, atMostOnce),
             confirmed);
@@ -74,7 +74,7 @@ final class RemoteTopic
     clientSession
         .publisher()
         .publish(
-            lane,
+            lane, name,
             List.of(message.forPublishing()),
             kind(message, tryAtLeastOnce, tryAtMostOnce),
             tried);
@@ -132,7 +132,7 @@ final class RemoteTopic
     var kind =
         new PublishFrame.Kind(atLeastOnce.terms(), QoS.AT_LEAST_ONCE, false, producer, sequence);
     var confirmed = new PublishWaiter.Confirmed();
-    clientSession.publisher().publish(lane, List.of(message), kind, confirmed);
+    clientSession.publisher().publish(lane, name, List.of(message), kind, confirmed);
     return confirmed;
   }
 
@@ -151,7 +151,7 @@ final class RemoteTopic
     }
     clientSession
         .publisher()
-        .publish(lane, unit, new PublishFrame.Kind(terms, qos, true), confirmed);
+        .publish(lane, name, unit, new PublishFrame.Kind(terms, qos, true), confirmed);
     return confirmed;
   }
 

@@ -1,5 +1,7 @@
 package io.blipmq.client;
 
+import io.blipmq.wire.PatternCall;
+import io.blipmq.wire.ClientFrame;
 import static io.blipmq.testkit.contract.BrokerContract.cause;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -100,6 +102,10 @@ final class PublishIT {
           futures.add(client.topic("t" + i).publishAsync(Message.of("m")));
         }
         for (int i = 0; i < topics; i++) {
+          if (i == PatternSearch.MIN_PAUSE) {
+            assertThat(connected.peer().expect(ClientFrame.Call.class).operation())
+                .isEqualTo(PatternCall.OPERATION);
+          }
           Frame.Publish publish = connected.peer().expectPublish();
           connected.peer().confirm(publish, Integer.parseInt(publish.topic().substring(1)));
         }

@@ -95,7 +95,7 @@ final class PublisherTest {
       assertThat(quota.takeNow(100)).isTrue();
       Thread caller =
           Thread.ofPlatform()
-              .start(() -> full.publish(waiting, List.of(Message.of("m")), kind, result));
+              .start(() -> full.publish(waiting, "t", List.of(Message.of("m")), kind, result));
       await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
       timing.advance(LONG.minus(SHORT));
       quota.give(100);
@@ -124,7 +124,7 @@ final class PublisherTest {
     var terms = PublishTerms.of(PublishOptions.defaults().withDeadline(deadline));
     var waiter = new PublishWaiter.Confirmed();
     publisher.publish(
-        lane, List.of(message), new PublishFrame.Kind(terms, QoS.AT_MOST_ONCE, false), waiter);
+        lane, "t", List.of(message), new PublishFrame.Kind(terms, QoS.AT_MOST_ONCE, false), waiter);
     return waiter;
   }
 

@@ -1,5 +1,10 @@
 package io.blipmq.gateway;
 
+import java.nio.charset.StandardCharsets;
+import io.blipmq.api.Routing;
+import io.blipmq.api.Durability;
+import io.blipmq.wire.PublishHeader;
+import io.blipmq.wire.PublishEncoder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
@@ -54,6 +59,38 @@ final class PushWorkersIT {
       all.send(5, again.withNames()).expect(5, ServerFrame.Subscribed.class);
       assertThat(Push.deliveries(all, 1)).singleElement().asString().endsWith(":0:1:first");
     }
+  }
+
+  @Test
+  void aResentFrameIsADuplicateAlthoughOneOfItsNamesHasLostItsTopic() {
+    try (RunningGateway server = RunningGateway.start();
+        Peer boss = Peer.pushed(server.port())) {
+      boss.send(1, new ClientFrame.TopicCreate("jobs/a", TopicOptions.defaults()))
+          .expect(1, ServerFrame.Ok.class);
+      boss.send(2, new ClientFrame.TopicCreate("jobs/#", TopicOptions.defaults()))
+          .expect(2, ServerFrame.Ok.class);
+      publishToTwoNames(boss, 3, false);
+      assertThat(Push.confirm(boss, 3)).map(ServerFrame.Run::firstOffset).containsExactly(0L, 0L);
+
+      boss.send(4, new ClientFrame.TopicDelete("jobs/a")).expect(4, ServerFrame.Ok.class);
+      publishToTwoNames(boss, 5, false);
+      assertThat(Push.confirm(boss, 5)).map(ServerFrame.Run::firstOffset).containsOnly(-1L);
+
+      publishToTwoNames(boss, 6, true);
+      assertThat(boss.expect(6, ServerFrame.Nack.class).text()).contains("atomic");
+    }
+  }
+
+  private static void publishToTwoNames(Peer peer, long id, boolean atomic) {
+    var header = new PublishHeader(atomic, Durability.MEMORY, 0, 7, 1, true, Routing.byKey());
+    peer.send(out -> {
+      int start = PublishEncoder.begin(out, id, header, "jobs/a".getBytes(StandardCharsets.UTF_8));
+      PublishEncoder.append(out, Message.of("first"));
+      int second = out.writerIndex();
+      PublishEncoder.append(out, Message.of("second"));
+      PublishEncoder.name(out, second, "jobs/b");
+      PublishEncoder.end(out, start, 2);
+    });
   }
 
   @Test

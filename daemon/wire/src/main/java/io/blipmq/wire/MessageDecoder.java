@@ -31,6 +31,11 @@ final class MessageDecoder {
     return decode(in, ALL_FLAGS);
   }
 
+  /** Like {@link #decode(ByteBuf)}, for a message that may have a name. */
+  Message decodeNamed(ByteBuf in) {
+    return decode(in, ALL_FLAGS | NAME);
+  }
+
   /**
    * Decodes a message from a subscription. If it has a TTL, it gets a time of receipt by this
    * process's clock; without an age, it counts as just received.

@@ -33,7 +33,7 @@ final class MessageDescriptor {
   /** Only in deliveries, to a client that has asked for it. */
   static final int AGE = 64;
 
-  /** Only in the batches of a pattern topic. */
+  /** Only in PUBLISH, and in the deliveries of a pattern topic. */
   static final int NAME = 128;
 
   static final int ALL_FLAGS = 63;

@@ -110,7 +110,8 @@ public final class PublishDecoder {
   }
 
   /**
-   * Reads the messages. They do not refer to the buffer.
+   * Reads the messages. They do not refer to the buffer. One without a {@linkplain
+   * Message#nameOrNull name} is for the frame's topic, and precedes all those with a name.
    *
    * @throws MalformedFrameException if one is malformed; never fatal
    * @throws BlipException.TooLarge if they would take too much of the heap
@@ -128,7 +129,7 @@ public final class PublishDecoder {
     MessageDecoder decoder = new MessageDecoder();
     List<Message> messages = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      Message message = decoder.decode(payload);
+      Message message = decoder.decodeNamed(payload);
       overhead.add(message);
       messages.add(message);
     }

@@ -60,6 +60,11 @@ public final class PublishEncoder {
     MessageEncoder.encode(out, message, message.qos());
   }
 
+  /** Sends the message that was just added at an index, and those after it, to another topic. */
+  public static void name(ByteBuf out, int messageIndex, String topic) {
+    MessageEncoder.name(out, messageIndex, topic);
+  }
+
   /** Completes the frame that begins at {@code start} with its message count and length. */
   public static void end(ByteBuf out, int start, int count) {
     int behindTopic =

@@ -456,6 +456,11 @@ public final class Broker implements AutoCloseable {
         : pattern;
   }
 
+  /** Returns the pattern topic that stores a name, unless the name has a topic of its own. */
+  public Optional<BrokerTopic> findPatternOf(String name) {
+    return Optional.ofNullable(topics.patternOf(name));
+  }
+
   /** Returns the subscriptions that read a topic, by its name or through a pattern. */
   public Set<Subscription> readers(String topic) {
     return Set.copyOf(subscriptions.reading(topic));

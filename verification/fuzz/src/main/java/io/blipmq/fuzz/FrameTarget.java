@@ -145,7 +145,14 @@ final class FrameTarget implements Target {
 
   private static void encodePublish(ByteBuf out, Publish publish) {
     int start = PublishEncoder.begin(out, 1, publish.header(), publish.topic().getBytes(UTF_8));
-    publish.messages().forEach(message -> PublishEncoder.append(out, message));
+    for (Message message : publish.messages()) {
+      int at = out.writerIndex();
+      PublishEncoder.append(out, message);
+      String name = message.nameOrNull();
+      if (name != null) {
+        PublishEncoder.name(out, at, name);
+      }
+    }
     PublishEncoder.end(out, start, publish.messages().size());
   }
 

@@ -1,5 +1,7 @@
 package io.blipmq.gateway.connection;
 
+import java.util.function.Function;
+import io.blipmq.core.topic.SplitBatch;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
@@ -253,6 +255,18 @@ public final class PublishAnswers {
     begin(answer);
     try {
       topic.publishBatch(batch, unit, answer);
+    } catch (BlipException e) {
+      answer.refused(e.code(), String.valueOf(e.getMessage()));
+    }
+    end();
+  }
+
+  /** Publishes a batch whose messages have names; see {@link SplitBatch#publishToNames}. */
+  public <A extends Answer & BatchListener> void publishToNames(
+      Function<String, BrokerTopic> topicOf, Publication batch, A answer) {
+    begin(answer);
+    try {
+      ((Answer) answer).topic = SplitBatch.publishToNames(topicOf, batch, answer);
     } catch (BlipException e) {
       answer.refused(e.code(), String.valueOf(e.getMessage()));
     }

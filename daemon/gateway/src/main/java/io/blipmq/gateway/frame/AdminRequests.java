@@ -1,5 +1,7 @@
 package io.blipmq.gateway.frame;
 
+import io.blipmq.api.TopicName;
+import io.blipmq.wire.PatternCall;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
@@ -120,6 +122,10 @@ final class AdminRequests {
       ServerFrameEncoder.encode(outbound.buffer(), correlationId, result);
       return;
     }
+    if (call.operation().equals(PatternCall.OPERATION)) {
+      ServerFrameEncoder.encode(outbound.buffer(), correlationId, patternOf(call.arguments()));
+      return;
+    }
     if (call.operation().equals(BridgeClient.ANNOUNCE)) {
       ServerFrameEncoder.encode(
           outbound.buffer(), correlationId, announce(call.arguments().knowing()));
@@ -149,6 +155,17 @@ final class AdminRequests {
                         call.arguments()));
     boolean isProbe = call.operation().equals(Operations.GROUP_SETTINGS.name());
     slowly(correlationId, isProbe ? new Probe(work) : work);
+  }
+
+  private ServerFrame patternOf(Tags in) {
+    String name = TopicName.check(in.knowing().require(PatternCall.TOPIC));
+    boolean permitted = connection.access().principal().permissions().mayPublish(name);
+    return new ServerFrame.Result(
+        true,
+        connection.services().broker().findPatternOf(name).stream()
+            .filter(topic -> permitted)
+            .map(topic -> Tags.NONE.with(PatternCall.PATTERN, topic.name()))
+            .toList());
   }
 
   private ServerFrame announce(Tags in) {

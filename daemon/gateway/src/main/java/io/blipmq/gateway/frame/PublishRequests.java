@@ -1,5 +1,7 @@
 package io.blipmq.gateway.frame;
 
+import java.util.Objects;
+import java.util.ArrayList;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
@@ -47,6 +49,10 @@ final class PublishRequests {
       check(header.atLeast());
       String name = decoder.topic(payload);
       List<Message> messages = access.sent(decoder.messages(payload));
+      if (messages.getLast().nameOrNull() != null) {
+        publishToNames(access, correlationId, header, withNames(name, messages), bytes);
+        return;
+      }
       Message first = messages.getFirst();
       boolean unanswered = correlationId == 0 && first.qos() == QoS.AT_MOST_ONCE;
       BrokerTopic topic =
@@ -78,6 +84,48 @@ final class PublishRequests {
           answer(correlationId, bytes, inTurn), new BlipException.InvalidRequest(e.text()));
     } catch (BlipException e) {
       answers.refuse(answer(correlationId, bytes, inTurn), e);
+    }
+  }
+
+  private static List<Message> withNames(String topic, List<Message> messages) {
+    List<Message> named = new ArrayList<>(messages);
+    for (int i = 0; named.get(i).nameOrNull() == null; i++) {
+      named.set(i, named.get(i).named(topic));
+    }
+    return named;
+  }
+
+  private void publishToNames(
+      Access access, long correlationId, PublishHeader header, List<Message> messages, int bytes) {
+    if (header.unit()) {
+      throw new BlipException.InvalidRequest(
+          "an atomic batch has one topic, so its messages cannot have names");
+    }
+    if (correlationId != 0
+        || !mayBeLight(header, messages)
+        || messages.stream().anyMatch(message -> message.qos() != QoS.AT_MOST_ONCE)) {
+      answers.publishToNames(
+          name -> topics.topic(name, access),
+          publication(header, messages),
+          answer(correlationId, bytes, header.waits()));
+      return;
+    }
+    answers.batchOptions(header.atLeast(), deadlineNanos(header), header.routing());
+    batchWaits = header.waits();
+    for (Message message : messages) {
+      String name = Objects.requireNonNull(message.nameOrNull());
+      try {
+        BrokerTopic topic = topics.unlessLight(name, access);
+        if (topic == null) {
+          answers.batchLight(topics.checked(access), name, message.named(null));
+        } else {
+          answers.batch(topic, topic.label(name, message), null);
+        }
+      } catch (BlipException.ShuttingDown | BlipException.NotLeader forAllNames) {
+        throw forAllNames;
+      } catch (BlipException e) {
+        answers.refuse(answer(0, message.size(), header.waits()), e);
+      }
     }
   }
 

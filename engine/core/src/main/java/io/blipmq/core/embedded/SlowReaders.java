@@ -81,6 +81,7 @@ final class SlowReaders {
               || subscription.settings().overflow() != OverflowPolicy.DROP_OLDEST
               || broker
                   .findTopic(subscription.pattern())
+                  .or(() -> broker.findPatternOf(subscription.pattern()))
                   .flatMap(topic -> topic.options().overflow())
                   .isPresent();
       subscription.keepQos1(!chosen && options.qos() == QoS.AT_LEAST_ONCE);

@@ -55,6 +55,11 @@ public final class ProducerDeduplication {
     return producer(publication.producer()).admit(publication, listener);
   }
 
+  /** Returns whether a producer has stored or begun a number from the first up to the end. */
+  boolean knowsAny(long producer, long first, long end) {
+    return producer != 0 && producer(producer).knowsAny(first, end);
+  }
+
   /** Replays the sequence number of a stored publication. */
   public void recover(long producer, long sequence) {
     if (producer != 0) {
@@ -156,6 +161,14 @@ public final class ProducerDeduplication {
     synchronized void forget() {
       forgotten = true;
       ranges.addAndGet(scattered == null ? 0 : -scattered.size());
+    }
+
+    synchronized boolean knowsAny(long from, long to) {
+      boolean stored =
+          scattered == null ? start < to && from < end : scattered.missing(from, to) < to - from;
+      return stored
+          || (underWay != null
+              && underWay.keySet().stream().anyMatch(number -> number >= from && number < to));
     }
 
     @Nullable PublishListener admit(Publication publication, PublishListener listener) {

@@ -1,5 +1,7 @@
 package io.blipmq.core.topic;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
@@ -17,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * delay. If some messages may find no room, be duplicates or be retained, each message is its own
  * part. Parts are answered on any thread, and the last answer reports the outcome of the batch.
  */
-final class SplitBatch {
+public final class SplitBatch {
   /**
    * The first part number of a batch that is split into single messages. If the topic was altered,
    * a resent batch may be split differently. Its parts then have other numbers, so they are not
@@ -38,11 +40,90 @@ final class SplitBatch {
     this.waiting = new AtomicInteger(parts);
   }
 
-  static void publish(BrokerTopic topic, Publication batch, boolean unit, BatchListener listener) {
+  /** The topic for a name, or the reason why the publisher has none. */
+  private record Target(String name, @Nullable BrokerTopic topic, @Nullable BlipException refusal) {
+    static Target of(String name, Function<String, BrokerTopic> topics) {
+      try {
+        return new Target(name, topics.apply(name), null);
+      } catch (BlipException.ShuttingDown | BlipException.NotLeader forAllNames) {
+        throw forAllNames;
+      } catch (BlipException e) {
+        return new Target(name, null, e);
+      }
+    }
+  }
+
+  /**
+   * Publishes messages that each have a {@linkplain Message#nameOrNull name}. If one pattern topic
+   * stores them all, they are a batch of that topic; otherwise each is its own part. Never blocks.
+   *
+   * @param topics returns the topic for a name, or throws if the publisher may not use it
+   * @return the topic of the first message; null if it has none
+   * @throws BlipException if the whole batch is refused
+   */
+  public static @Nullable BrokerTopic publishToNames(
+      Function<String, BrokerTopic> topics, Publication batch, BatchListener listener) {
+    checkSequence(batch);
+    checkParts(batch, batch.count());
+    List<Target> targets = new ArrayList<>(batch.count());
+    boolean together = true;
+    for (Message message : batch.messages()) {
+      String name = Objects.requireNonNull(message.nameOrNull());
+      boolean again = !targets.isEmpty() && targets.getLast().name.equals(name);
+      targets.add(again ? targets.getLast() : Target.of(name, topics));
+      together &= targets.getLast().topic == targets.getFirst().topic;
+    }
+    BrokerTopic first = targets.getFirst().topic;
+    if (together && first != null && first.isPattern() && !wasOneByOne(first, batch)) {
+      publish(first, batch, false, listener);
+    } else {
+      publishOneByOne(targets, batch, listener);
+    }
+    return first;
+  }
+
+  /** A resent batch may have been split when some of its names still had their own topics. */
+  private static boolean wasOneByOne(BrokerTopic topic, Publication batch) {
+    long first = (batch.sequence() << Publication.PART_BITS) + ONE_BY_ONE;
+    return topic.producers().knowsAny(batch.producer(), first, first + batch.count());
+  }
+
+  private static void publishOneByOne(
+      List<Target> targets, Publication batch, BatchListener listener) {
+    SplitBatch split = new SplitBatch(listener, batch.count());
+    for (int i = 0; i < batch.count(); i++) {
+      Target to = targets.get(i);
+      Part part = split.new Part(i, 1);
+      if (to.topic != null) {
+        Message message = to.topic.label(to.name, batch.messages().get(i));
+        part.publish(to.topic, part(batch, List.of(message), ONE_BY_ONE + i));
+      } else if (to.refusal != null) {
+        part.refused(to.refusal.code(), String.valueOf(to.refusal.getMessage()));
+      }
+    }
+  }
+
+  private static void checkSequence(Publication batch) {
     if (batch.sequence() < 0 || batch.sequence() > MAX_SEQUENCE) {
       throw new BlipException.InvalidRequest(
           "sequence " + Long.toUnsignedString(batch.sequence()) + "; use at most " + MAX_SEQUENCE);
     }
+  }
+
+  private static void checkParts(Publication batch, int parts) {
+    if (batch.producer() != 0 && parts > MAX_PARTS) {
+      throw new BlipException.TooLarge(
+          "a batch of "
+              + batch.count()
+              + " messages in "
+              + parts
+              + " parts, for several partitions, ids or a topic that may be full; send at most "
+              + MAX_PARTS);
+    }
+  }
+
+  static void publish(BrokerTopic topic, Publication batch, boolean unit, BatchListener listener) {
+    checkSequence(batch);
     boolean alike = batch.count() == 1 || isAlike(batch.messages());
     if (unit && !alike) {
       throw new BlipException.InvalidRequest(
@@ -60,12 +141,7 @@ final class SplitBatch {
     List<Publication> parts = cut(topic, batch);
     SplitBatch split = new SplitBatch(listener, parts.size());
     for (int i = 0; i < parts.size(); i++) {
-      Part part = split.new Part(i, parts.get(i).count());
-      try {
-        topic.publish(parts.get(i), part);
-      } catch (BlipException e) {
-        part.refused(e.code(), String.valueOf(e.getMessage()));
-      }
+      split.new Part(i, parts.get(i).count()).publish(topic, parts.get(i));
     }
   }
 
@@ -124,15 +200,7 @@ final class SplitBatch {
         from = i;
       }
     }
-    if (batch.producer() != 0 && parts.size() > MAX_PARTS) {
-      throw new BlipException.TooLarge(
-          "a batch of "
-              + messages.size()
-              + " messages in "
-              + parts.size()
-              + " parts, for several partitions, ids or a topic that may be full; send at most "
-              + MAX_PARTS);
-    }
+    checkParts(batch, parts.size());
     return parts;
   }
 
@@ -180,6 +248,14 @@ final class SplitBatch {
     Part(int index, int count) {
       this.index = index;
       this.count = count;
+    }
+
+    void publish(BrokerTopic topic, Publication publication) {
+      try {
+        topic.publish(publication, this);
+      } catch (BlipException e) {
+        refused(e.code(), String.valueOf(e.getMessage()));
+      }
     }
 
     @Override
