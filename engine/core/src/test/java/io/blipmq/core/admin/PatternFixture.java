@@ -39,8 +39,7 @@ abstract class PatternFixture {
   /** Runs an operation that waits for the log. */
   final <T> T stored(Function<Administration, T> operation) {
     Administration admin = admin().as(LocalCaller.BROKER);
-    var result =
-        CompletableFuture.supplyAsync(() -> operation.apply(admin), Thread::startVirtualThread);
+    var result = CompletableFuture.supplyAsync(() -> operation.apply(admin), Thread::startVirtualThread);
     while (!result.isDone()) {
       engine.settle();
       Thread.yield();
@@ -53,7 +52,8 @@ abstract class PatternFixture {
     return engine.reader(pattern, SubscribeOptions.group(name));
   }
 
-  final String enqueue(String name, Message job) {
+  final String enqueue(String name, Message sent) {
+    Message job = sent.toBuilder().createdMillis(engine.services().millis()).build();
     Confirmation at = engine.publish(name, job).confirmed();
     return JobId.of(job, at.partition(), at.offset()).text();
   }

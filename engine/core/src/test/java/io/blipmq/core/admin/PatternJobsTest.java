@@ -3,6 +3,7 @@ package io.blipmq.core.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
 import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
@@ -64,6 +65,30 @@ final class PatternJobsTest extends PatternFixture {
   }
 
   @Test
+  void aTenantLearnsNothingOfAnotherJobEvenOnceItIsPurged() {
+    declare(ALL);
+    Reader workers = group(ALL, "g");
+    String done = enqueue("ev/b/1", Message.of("x"));
+    finish(workers);
+    String held = enqueue("ev/b/1", Message.of("y"));
+    assertThat(workers.poll()).hasSize(1);
+    admin().purge(ALL);
+    engine.settle();
+
+    for (String id : List.of(done, held)) {
+      for (String names : List.of("ev/a/1", "ev/a/#")) {
+        assertThat(tenant("ev/a/#").jobStatus(names, id, "").state()).isEqualTo(State.UNKNOWN);
+      }
+    }
+    assertThat(cancel("ev/a/1", held)).isEqualTo(Cancellation.ENDED);
+    assertThat(tenant("ev/b/#").jobStatus("ev/b/1", held, "").state()).isEqualTo(State.RUNNING);
+    assertThat(state("ev/b/1", done)).isEqualTo(State.DONE);
+    // As a name, the pattern would match this permission.
+    assertThat(tenant("ev/+").seesKeys(ALL)).isFalse();
+    assertThatThrownBy(() -> tenant("ev/+").jobStatus(ALL, held, "")).isInstanceOf(BlipException.NotPermitted.class);
+  }
+
+  @Test
   void delayedJobsAndKeysBelongToTheirNames() {
     declare(ALL);
     Reader workers = group("ev/a/#", "g");
@@ -73,22 +98,15 @@ final class PatternJobsTest extends PatternFixture {
 
     assertThat(state("ev/a/1", mine)).isEqualTo(State.SCHEDULED);
     assertThat(cancel("ev/a/1", other)).isEqualTo(Cancellation.ENDED);
-    assertThat(this.<Optional<String>>stored(admin -> admin.newestJob("ev/a/1", "k")))
-        .contains(mine);
+    assertThat(this.<Optional<String>>stored(admin -> admin.newestJob("ev/a/1", "k"))).contains(mine);
     assertThat(this.<Optional<String>>stored(admin -> admin.newestJob("ev/a/2", "k"))).isEmpty();
-    assertThat(admin().delayed(DelayedQuery.all().withTopic("ev/b/+")))
-        .extracting(DelayedMessage::topic)
-        .containsExactly("ev/b/1", "ev/b/2");
-    assertThat(tenant("ev/a/#").jobs("ev/a/#", "g", JobQuery.all()).jobs())
-        .extracting(ListedJob::topic)
-        .containsExactly("ev/a/1");
+    assertThat(admin().delayed(DelayedQuery.all().withTopic("ev/b/+"))).extracting(DelayedMessage::topic).containsExactly("ev/b/1", "ev/b/2");
+    assertThat(tenant("ev/a/#").jobs("ev/a/#", "g", JobQuery.all()).jobs()).extracting(ListedJob::topic).containsExactly("ev/a/1");
     assertThat(this.<Long>stored(admin -> admin.cancelDelayed("ev/b/1", "k"))).isOne();
 
     engine.advance(Duration.ofSeconds(61));
     assertThat(workers.texts()).containsExactly("mine");
-    assertThat(admin().jobs("ev/a/#", "g", JobQuery.all()).jobs())
-        .extracting(ListedJob::topic)
-        .containsExactly("ev/a/1");
+    assertThat(admin().jobs("ev/a/#", "g", JobQuery.all()).jobs()).extracting(ListedJob::topic).containsExactly("ev/a/1");
     assertThat(state("ev/a/1", mine)).isEqualTo(State.RUNNING);
     assertThat(state("ev/b/2", mine)).isEqualTo(State.UNKNOWN);
   }
@@ -144,12 +162,8 @@ final class PatternJobsTest extends PatternFixture {
     Reader workers = group(ALL, "g");
     engine.publish("ev/a", "x");
     rejectAll(workers);
-    assertThat(admin().explainMessage(ALL, 0, 0).findings())
-        .singleElement()
-        .satisfies(one -> assertThat(one.why()).contains("$dlq/ev/a/g"));
-    assertThat(admin().explainMessage("ev/b", 0, 0).findings())
-        .singleElement()
-        .satisfies(one -> assertThat(one.why()).contains("another name"));
+    assertThat(admin().explainMessage(ALL, 0, 0).findings()).singleElement().satisfies(one -> assertThat(one.why()).contains("$dlq/ev/a/g"));
+    assertThat(admin().explainMessage("ev/b", 0, 0).findings()).singleElement().satisfies(one -> assertThat(one.why()).contains("another name"));
   }
 
   @Test
@@ -159,9 +173,7 @@ final class PatternJobsTest extends PatternFixture {
     engine.publish("ev/a", Message.builder("settled").retained().build());
     finish(reader);
     engine.publish("ev/b", Message.builder("waits").retained().build());
-    assertThat(admin().retainedBefore("g", ALL, "", 9))
-        .extracting(one -> one.getValue().text())
-        .containsExactly("settled", "");
+    assertThat(admin().retainedBefore("g", ALL, "", 9)).extracting(one -> one.getValue().text()).containsExactly("settled", "");
     assertThat(admin().scopeOfTopic(ALL).retained()).isEqualTo(2);
   }
 
@@ -169,11 +181,9 @@ final class PatternJobsTest extends PatternFixture {
   void thePreviewOfADeclarationNamesTheTopicsAndChangesNothing() {
     declare("ev/big");
     List.of("ev", "ev/1", "events").forEach(name -> engine.publish(name, "x"));
-    assertThat(admin().previewCreate(ALL, TopicOptions.defaults()))
-        .isEqualTo(new Takeover(2, List.of("ev", "ev/1"), 1, List.of("ev/big")));
+    assertThat(admin().previewCreate(ALL, TopicOptions.defaults())).isEqualTo(new Takeover(2, List.of("ev", "ev/1"), 1, List.of("ev/big")));
     assertThat(engine.broker.topicNames()).doesNotContain(ALL);
     declare(ALL);
-    assertThatThrownBy(() -> admin().previewCreate("+/1", TopicOptions.defaults()))
-        .hasMessageContaining("overlaps");
+    assertThatThrownBy(() -> admin().previewCreate("+/1", TopicOptions.defaults())).hasMessageContaining("overlaps");
   }
 }
