@@ -15,7 +15,10 @@ import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.PresenceFeed;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.table.Table;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -156,14 +159,42 @@ public final class ProtocolState {
         long share = (long) (older * room / Math.max(1, allOlder)) - olderKept;
         olderKept += share;
         long kept = newest + share;
-        long first = each.end() - kept;
-        if (first > each.next()) {
-          consumer.settle(new Settlement.Commit(each.topic(), each.partition(), first), "");
-          dropped += first - each.next();
+        Excess excess = excess(consumer, each, kept);
+        if (excess.count > 0) {
+          consumer.settle(new Settlement.Commit(each.topic(), each.partition(), excess.end), "");
+          dropped += excess.count;
         }
       }
     }
     return dropped;
+  }
+
+  /** The oldest messages of a queue in one partition, and the offset after them. */
+  private record Excess(long count, long end) {}
+
+  /** In a pattern topic, only the messages themselves show which offsets are the queue's own. */
+  private Excess excess(ConsumerState consumer, Position position, long kept) {
+    long end = position.end() - kept;
+    BrokerTopic topic = registry.topics().awake(position.topic()).orElse(null);
+    if (topic == null || !topic.isPattern() || !consumer.subscription().filtersNames()) {
+      return new Excess(end - position.next(), end);
+    }
+    Partition partition = topic.partitions().get(position.partition());
+    var newest = new ArrayDeque<Long>();
+    long[] older = {0};
+    MessageScan.Visitor count = (offset, message) -> {
+      long from = consumer.subscription().positions().position(partition, topic.nameOf(message));
+      if (from >= 0 && offset >= from) {
+        newest.addLast(offset);
+        if (newest.size() > kept) {
+          newest.removeFirst();
+          older[0]++;
+        }
+      }
+      return true;
+    };
+    var _ = MessageScan.run(partition, position.next(), position.end(), count);
+    return new Excess(older[0], newest.isEmpty() ? position.end() : newest.getFirst());
   }
 
   private ConsumerState attach(String pattern, String name) {

@@ -394,6 +394,11 @@ public final class Subscription {
 
   // ---- state
 
+  /** Returns whether it reads only some names of a pattern topic. */
+  public boolean filtersNames() {
+    return lock.call(cursors::filtersNames);
+  }
+
   public boolean hasConsumers() {
     return lock.call(() -> !consumers.all().isEmpty());
   }

@@ -268,6 +268,19 @@ final class NameFilterTest {
   }
 
   @Test
+  void theLimitOfASessionKeepsItsNewestMessages() {
+    engine.setReader("session", "ev/a").close();
+    for (int i = 0; i < 5; i++) {
+      engine.publish("ev/a", "" + i);
+      flood(10, Message.of("x"));
+    }
+
+    assertThat(engine.broker.protocolState().trimQueue("", "session", 3)).isEqualTo(2);
+
+    assertThat(engine.setReader("session").texts()).containsExactly("2", "3", "4");
+  }
+
+  @Test
   void aSeekFindsItsMessagesAgain() {
     Reader group = engine.reader("ev/a", SubscribeOptions.group("g"));
     engine.publish("ev/a", "1");
