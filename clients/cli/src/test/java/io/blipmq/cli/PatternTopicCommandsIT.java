@@ -56,7 +56,9 @@ final class PatternTopicCommandsIT {
       assertThat(refused.exit("topics", verb, "orders/1")).isNotZero();
       assertThat(refused.errText()).contains("pattern topic orders/#");
     }
-    assertThat(out("topics purge orders/#")).startsWith("2 messages of topic orders/# deleted");
+    assertThat(out("topics purge orders/# --dry-run")).startsWith("2 messages of topic orders/# ");
+    out("topics purge orders/#");
+    assertThat(out("topics purge orders/# --dry-run")).startsWith("0 messages of topic orders/# ");
     out("topics delete orders/#");
     assertThat(out("topics --json")).isEmpty();
   }

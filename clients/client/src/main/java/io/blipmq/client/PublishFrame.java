@@ -1,7 +1,5 @@
 package io.blipmq.client;
 
-import java.util.Collections;
-import org.jspecify.annotations.Nullable;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
@@ -14,7 +12,9 @@ import io.blipmq.wire.ServerFrame;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A PUBLISH frame. While it is open, publishers encode messages into it under the lock of their

@@ -130,13 +130,21 @@ final class PublishLane {
   }
 
   private PublishFrame join(
-      String name, List<Message> messages, PublishFrame.Kind kind, long room, long begunNanos, boolean alone) {
+      String name,
+      List<Message> messages,
+      PublishFrame.Kind kind,
+      long room,
+      long begunNanos,
+      boolean alone) {
     PublishFrame frame = open;
-    if (!alone && frame != null && frame.accepts(name, kind, room, begunNanos, publisher.limits())) {
+    if (!alone
+        && frame != null
+        && frame.accepts(name, kind, room, begunNanos, publisher.limits())) {
       frame.append(name, messages.getFirst());
       return frame;
     }
-    PublishFrame begun = begin(name, messages, kind, alone ? room : room + likelyBytes(), begunNanos);
+    PublishFrame begun =
+        begin(name, messages, kind, alone ? room : room + likelyBytes(), begunNanos);
     if (frames.isEmpty() || begun.deadlineNanos() - earliestNanos < 0) {
       earliestNanos = begun.deadlineNanos();
     }
@@ -151,7 +159,11 @@ final class PublishLane {
   }
 
   private PublishFrame begin(
-      String name, List<Message> messages, PublishFrame.Kind kind, long expectedBytes, long nowNanos) {
+      String name,
+      List<Message> messages,
+      PublishFrame.Kind kind,
+      long expectedBytes,
+      long nowNanos) {
     int expected = (int) Math.min(Integer.MAX_VALUE / 2, expectedBytes);
     PublishFrame frame = new PublishFrame(this, name, kind, nowNanos, expected);
     boolean fits = false;

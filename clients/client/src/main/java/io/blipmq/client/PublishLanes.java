@@ -1,7 +1,5 @@
 package io.blipmq.client;
 
-import java.util.stream.Stream;
-import java.util.concurrent.CopyOnWriteArrayList;
 import io.blipmq.api.TopicName;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -11,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +77,9 @@ final class PublishLanes {
     return null;
   }
 
-  /** Lets the names of a pattern topic share frames; returns false if they already could or cannot. */
+  /**
+   * Lets the names of a pattern topic share frames; returns false if they already could or cannot.
+   */
   synchronized boolean share(String pattern) {
     for (PublishLane lane : shared) {
       if (lane.topic().equals(pattern)) {
@@ -99,7 +101,9 @@ final class PublishLanes {
     return true;
   }
 
-  /** Gives each frame one name, until the broker of a new connection has shown that it takes more. */
+  /**
+   * Gives each frame one name, until the broker of a new connection has shown that it takes more.
+   */
   void stopMixing() {
     shared.forEach(lane -> lane.mixNames(false));
   }

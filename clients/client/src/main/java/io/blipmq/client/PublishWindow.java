@@ -37,7 +37,8 @@ final class PublishWindow {
   private long timerNanos;
   private @Nullable Runnable afterAnswer;
 
-  PublishWindow(EventLoop loop, Timing timing, ClientConfig config, SendQuota quota, PublishLanes lanes) {
+  PublishWindow(
+      EventLoop loop, Timing timing, ClientConfig config, SendQuota quota, PublishLanes lanes) {
     this.lanes = lanes;
     this.loop = loop;
     this.timing = timing;

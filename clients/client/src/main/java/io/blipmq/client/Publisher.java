@@ -104,7 +104,11 @@ final class Publisher {
    * BlipException.QueueFull}. An interrupt ends the wait, and the interrupt status stays set.
    */
   void publish(
-      PublishLane lane, String topic, List<Message> messages, PublishFrame.Kind kind, PublishWaiter waiter) {
+      PublishLane lane,
+      String topic,
+      List<Message> messages,
+      PublishFrame.Kind kind,
+      PublishWaiter waiter) {
     Message.published(messages);
     ServerLimits most = limits;
     long bytes = 0;

@@ -76,7 +76,7 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
 
   @Override
   public void delete(String name) {
-    clientSession.ask(new ClientFrame.TopicDelete(TopicName.checkPattern(name)));
+    clientSession.ask(new ClientFrame.TopicDelete(listed(name)));
   }
 
   @Override
@@ -86,8 +86,7 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
 
   @Override
   public TopicStats describe(String name) {
-    List<TopicStats> one =
-        stats(new ClientFrame.Stats(ClientFrame.Stats.What.TOPIC, TopicName.checkPattern(name)));
+    List<TopicStats> one = stats(new ClientFrame.Stats(ClientFrame.Stats.What.TOPIC, listed(name)));
     if (one.isEmpty()) {
       throw new BlipException.TopicNotFound("there is no topic " + name);
     }
@@ -430,5 +429,10 @@ final class RemoteAdmin implements Admin, RetainedSource<Message>, TopicPatch.Ta
     public List<ScheduleStatus> list(String after, int max) {
       return call(Operations.LIST_SCHEDULES, after, max);
     }
+  }
+
+  /** The topic for the dead letters of a pattern topic has its group after a {@code #}. */
+  private static String listed(String name) {
+    return name.startsWith("$dlq/") ? name : TopicName.checkPattern(name);
   }
 }

@@ -61,7 +61,8 @@ final class RemoteTopic
     clientSession
         .publisher()
         .publish(
-            lane, name,
+            lane,
+            name,
             List.of(message.forPublishing()),
             kind(message, atLeastOnce, atMostOnce),
             confirmed);
@@ -74,7 +75,8 @@ final class RemoteTopic
     clientSession
         .publisher()
         .publish(
-            lane, name,
+            lane,
+            name,
             List.of(message.forPublishing()),
             kind(message, tryAtLeastOnce, tryAtMostOnce),
             tried);

@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A client that publishes to many names of a pattern topic, whose declaration it is not told of. */
+/**
+ * A client that publishes to many names of a pattern topic, whose declaration it is not told of.
+ */
 final class PatternPublishIT {
   private static final Duration LONG = Duration.ofSeconds(30);
 

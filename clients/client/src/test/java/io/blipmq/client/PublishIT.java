@@ -1,7 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.wire.PatternCall;
-import io.blipmq.wire.ClientFrame;
 import static io.blipmq.testkit.contract.BrokerContract.cause;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,6 +15,8 @@ import io.blipmq.api.PublishOptions;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Topic;
 import io.blipmq.client.PeerConnection.Frame;
+import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.PatternCall;
 import io.blipmq.wire.ServerFrame;
 import java.time.Duration;
 import java.util.ArrayList;

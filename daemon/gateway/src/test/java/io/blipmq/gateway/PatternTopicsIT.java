@@ -196,7 +196,7 @@ final class PatternTopicsIT {
       source.done(sendOne("ev/1", "new")).done(sendAll("ev/1", "next"));
 
       assertThat(server.broker().topicNames()).containsExactly("ev/#");
-      reader.expect(delivered(sendOne("ev/1", "new"), 0));
+      reader.expect(delivered(sendOne("ev/1", "new"), 1_000_000_000));
     }
   }
 
@@ -258,7 +258,7 @@ final class PatternTopicsIT {
       assertThat(redis.call("PUBLISH ev/1 hello")).endsWith("1");
       assertThat(listener.next()).contains("ev/1", "hello");
     }
-    assertThat(server.broker().topic("ev/1").endOffset(0)).isOne();
+    assertThat(server.broker().topic("ev/1").messagesEver()).isOne();
   }
 
   @Test

@@ -1,19 +1,19 @@
 package io.blipmq.gateway;
 
-import java.nio.charset.StandardCharsets;
-import io.blipmq.api.Routing;
-import io.blipmq.api.Durability;
-import io.blipmq.wire.PublishHeader;
-import io.blipmq.wire.PublishEncoder;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.PublishEncoder;
+import io.blipmq.wire.PublishHeader;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
+import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /** Native clients that disconnect while they hold a message. */

@@ -79,8 +79,7 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
     }
     long lag = positions.stream().mapToLong(Position::lag).sum();
     // The positions in a pattern topic count other names too.
-    boolean amongOthers =
-        positions.stream().anyMatch(at -> !Patterns.covers(pattern, at.topic()));
+    boolean amongOthers = positions.stream().anyMatch(at -> !Patterns.covers(pattern, at.topic()));
     String who = amongOthers && group.equals(NEW_TOPIC) ? "new group, " : group;
     if (lag == 0) {
       return who + "waiting for new messages";

@@ -1,7 +1,5 @@
 package io.blipmq.gateway.connection;
 
-import java.util.function.Function;
-import io.blipmq.core.topic.SplitBatch;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
@@ -13,12 +11,14 @@ import io.blipmq.core.topic.BatchListener;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.SplitBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**

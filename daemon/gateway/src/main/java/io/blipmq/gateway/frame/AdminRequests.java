@@ -1,7 +1,5 @@
 package io.blipmq.gateway.frame;
 
-import io.blipmq.api.TopicName;
-import io.blipmq.wire.PatternCall;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
@@ -9,6 +7,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackgroundWork;
 import io.blipmq.api.internal.BridgeClient;
@@ -28,6 +27,7 @@ import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.wire.AwaitCall;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.Operations;
+import io.blipmq.wire.PatternCall;
 import io.blipmq.wire.Results;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;

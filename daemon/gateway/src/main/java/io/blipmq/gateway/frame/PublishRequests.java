@@ -1,7 +1,5 @@
 package io.blipmq.gateway.frame;
 
-import java.util.Objects;
-import java.util.ArrayList;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
@@ -18,7 +16,9 @@ import io.blipmq.wire.MalformedFrameException;
 import io.blipmq.wire.PublishDecoder;
 import io.blipmq.wire.PublishHeader;
 import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /** Passes version 2 PUBLISH frames to the engine. Used on the connection's event loop. */

@@ -182,17 +182,19 @@ public final class ProtocolState {
     Partition partition = topic.partitions().get(position.partition());
     var newest = new ArrayDeque<Long>();
     long[] older = {0};
-    MessageScan.Visitor count = (offset, message) -> {
-      long from = consumer.subscription().positions().position(partition, topic.nameOf(message));
-      if (from >= 0 && offset >= from) {
-        newest.addLast(offset);
-        if (newest.size() > kept) {
-          newest.removeFirst();
-          older[0]++;
-        }
-      }
-      return true;
-    };
+    MessageScan.Visitor count =
+        (offset, message) -> {
+          long from =
+              consumer.subscription().positions().position(partition, topic.nameOf(message));
+          if (from >= 0 && offset >= from) {
+            newest.addLast(offset);
+            if (newest.size() > kept) {
+              newest.removeFirst();
+              older[0]++;
+            }
+          }
+          return true;
+        };
     var _ = MessageScan.run(partition, position.next(), position.end(), count);
     return new Excess(older[0], newest.isEmpty() ? position.end() : newest.getFirst());
   }

@@ -223,7 +223,11 @@ final class GapDetector {
         && offset > 0
         && cursors.size() == 1) {
       Cursor cursor = cursors.getFirst();
-      if (cursor.position() > offset && cursor.topic().equals(subscription.pattern())) {
+      boolean gone =
+          cursor.names == null
+              ? cursor.position() > offset && cursor.topic().equals(subscription.pattern())
+              : cursor.partition().firstKept() > offset;
+      if (gone) {
         add(Missed.CERTAIN, "the broker no longer has offset " + offset);
       }
     }

@@ -1,7 +1,5 @@
 package io.blipmq.core.topic;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Function;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
@@ -13,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A batch that needs several appends. Each part has messages for one partition, with one QoS and no

@@ -39,7 +39,8 @@ abstract class PatternFixture {
   /** Runs an operation that waits for the log. */
   final <T> T stored(Function<Administration, T> operation) {
     Administration admin = admin().as(LocalCaller.BROKER);
-    var result = CompletableFuture.supplyAsync(() -> operation.apply(admin), Thread::startVirtualThread);
+    var result =
+        CompletableFuture.supplyAsync(() -> operation.apply(admin), Thread::startVirtualThread);
     while (!result.isDone()) {
       engine.settle();
       Thread.yield();

@@ -85,7 +85,8 @@ final class PatternJobsTest extends PatternFixture {
     assertThat(state("ev/b/1", done)).isEqualTo(State.DONE);
     // As a name, the pattern would match this permission.
     assertThat(tenant("ev/+").seesKeys(ALL)).isFalse();
-    assertThatThrownBy(() -> tenant("ev/+").jobStatus(ALL, held, "")).isInstanceOf(BlipException.NotPermitted.class);
+    assertThatThrownBy(() -> tenant("ev/+").jobStatus(ALL, held, ""))
+        .isInstanceOf(BlipException.NotPermitted.class);
   }
 
   @Test
@@ -98,15 +99,22 @@ final class PatternJobsTest extends PatternFixture {
 
     assertThat(state("ev/a/1", mine)).isEqualTo(State.SCHEDULED);
     assertThat(cancel("ev/a/1", other)).isEqualTo(Cancellation.ENDED);
-    assertThat(this.<Optional<String>>stored(admin -> admin.newestJob("ev/a/1", "k"))).contains(mine);
+    assertThat(this.<Optional<String>>stored(admin -> admin.newestJob("ev/a/1", "k")))
+        .contains(mine);
     assertThat(this.<Optional<String>>stored(admin -> admin.newestJob("ev/a/2", "k"))).isEmpty();
-    assertThat(admin().delayed(DelayedQuery.all().withTopic("ev/b/+"))).extracting(DelayedMessage::topic).containsExactly("ev/b/1", "ev/b/2");
-    assertThat(tenant("ev/a/#").jobs("ev/a/#", "g", JobQuery.all()).jobs()).extracting(ListedJob::topic).containsExactly("ev/a/1");
+    assertThat(admin().delayed(DelayedQuery.all().withTopic("ev/b/+")))
+        .extracting(DelayedMessage::topic)
+        .containsExactly("ev/b/1", "ev/b/2");
+    assertThat(tenant("ev/a/#").jobs("ev/a/#", "g", JobQuery.all()).jobs())
+        .extracting(ListedJob::topic)
+        .containsExactly("ev/a/1");
     assertThat(this.<Long>stored(admin -> admin.cancelDelayed("ev/b/1", "k"))).isOne();
 
     engine.advance(Duration.ofSeconds(61));
     assertThat(workers.texts()).containsExactly("mine");
-    assertThat(admin().jobs("ev/a/#", "g", JobQuery.all()).jobs()).extracting(ListedJob::topic).containsExactly("ev/a/1");
+    assertThat(admin().jobs("ev/a/#", "g", JobQuery.all()).jobs())
+        .extracting(ListedJob::topic)
+        .containsExactly("ev/a/1");
     assertThat(state("ev/a/1", mine)).isEqualTo(State.RUNNING);
     assertThat(state("ev/b/2", mine)).isEqualTo(State.UNKNOWN);
   }
@@ -162,8 +170,12 @@ final class PatternJobsTest extends PatternFixture {
     Reader workers = group(ALL, "g");
     engine.publish("ev/a", "x");
     rejectAll(workers);
-    assertThat(admin().explainMessage(ALL, 0, 0).findings()).singleElement().satisfies(one -> assertThat(one.why()).contains("$dlq/ev/a/g"));
-    assertThat(admin().explainMessage("ev/b", 0, 0).findings()).singleElement().satisfies(one -> assertThat(one.why()).contains("another name"));
+    assertThat(admin().explainMessage(ALL, 0, 0).findings())
+        .singleElement()
+        .satisfies(one -> assertThat(one.why()).contains("$dlq/ev/a/g"));
+    assertThat(admin().explainMessage("ev/b", 0, 0).findings())
+        .singleElement()
+        .satisfies(one -> assertThat(one.why()).contains("another name"));
   }
 
   @Test
@@ -173,7 +185,9 @@ final class PatternJobsTest extends PatternFixture {
     engine.publish("ev/a", Message.builder("settled").retained().build());
     finish(reader);
     engine.publish("ev/b", Message.builder("waits").retained().build());
-    assertThat(admin().retainedBefore("g", ALL, "", 9)).extracting(one -> one.getValue().text()).containsExactly("settled", "");
+    assertThat(admin().retainedBefore("g", ALL, "", 9))
+        .extracting(one -> one.getValue().text())
+        .containsExactly("settled", "");
     assertThat(admin().scopeOfTopic(ALL).retained()).isEqualTo(2);
   }
 
@@ -181,9 +195,11 @@ final class PatternJobsTest extends PatternFixture {
   void thePreviewOfADeclarationNamesTheTopicsAndChangesNothing() {
     declare("ev/big");
     List.of("ev", "ev/1", "events").forEach(name -> engine.publish(name, "x"));
-    assertThat(admin().previewCreate(ALL, TopicOptions.defaults())).isEqualTo(new Takeover(2, List.of("ev", "ev/1"), 1, List.of("ev/big")));
+    assertThat(admin().previewCreate(ALL, TopicOptions.defaults()))
+        .isEqualTo(new Takeover(2, List.of("ev", "ev/1"), 1, List.of("ev/big")));
     assertThat(engine.broker.topicNames()).doesNotContain(ALL);
     declare(ALL);
-    assertThatThrownBy(() -> admin().previewCreate("+/1", TopicOptions.defaults())).hasMessageContaining("overlaps");
+    assertThatThrownBy(() -> admin().previewCreate("+/1", TopicOptions.defaults()))
+        .hasMessageContaining("overlaps");
   }
 }

@@ -180,7 +180,7 @@ final class PatternTopicsTest {
     engine.advance(Duration.ofSeconds(5));
     assertThat(engine.broker.topicNames()).containsExactly(ALL, "orders/1");
 
-    assertThat(engine.publish("orders/1", "b").confirmed().offset()).isZero();
+    assertThat(engine.publish("orders/1", "b").confirmed().offset()).isEqualTo(1_000_000_000);
 
     assertThat(engine.broker.topicNames()).containsExactly(ALL);
   }
