@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # For guides.sh: "Run a fleet" of docs/devices.md, with a certificate from a public authority, and
-# the sections that watch, find and remove its devices.
+# the sections that watch, find, remove, limit and ban its devices.
 
 page=docs/devices.md
 issue_certificate
@@ -29,6 +29,16 @@ expect "the device's connection and session" 2 "$(sh -e find.sh | grep -c d7)"
 snippet $page 'close --client' >remove.sh
 sh -e remove.sh >/dev/null
 eventually grep '"event":"disconnected".*"client":"d7".*"reason":"administrator"' "$work/presence.err"
+
+limited_key=$(sh -ec "$(snippet $page max-messages-per-second)")
+limited=(on n1 mosquitto_pub -h mq.example.com -p 7878 -V 5 -q 1 --cafile root.pem
+  -u d8 -P "$limited_key" -t fleet/d8/temperature)
+flood_began=$(date +%s%3N)
+seq 25 | "${limited[@]}" -l
+(($(date +%s%3N) - flood_began >= 1300)) || fail "the limit has not slowed the device"
+expect "the slowed readings" "$(seq 25)" "$(blipmq sub fleet/d8/temperature --from earliest --count 25)"
+sh -ec "$(snippet $page 'bans add')" >/dev/null
+eventually prints Banned "${limited[@]}" -m 21
 
 revoke=$(snippet $page 'keys revoke')
 $revoke
