@@ -2,9 +2,14 @@ package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ConnectOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,6 +47,17 @@ final class ConsoleKeysSystemTest {
       publish = ["#"]
       subscribe = ["#"]
       manage = true
+      """;
+
+  private static final String DEVICES =
+      """
+      [[auth.key]]
+      name = "fleet"
+      key = "s3cret-fleet"
+
+      [[auth.key]]
+      name = "rogue"
+      key = "s3cret-rogue"
       """;
 
   @TempDir private static Path folder;
@@ -236,5 +252,72 @@ final class ConsoleKeysSystemTest {
     browser.look(390, 800, false);
     window.checkButtonsInReach().press("Revoke").fill("Type plant", "plant").press("Revoke");
     window.see("plant was revoked");
+  }
+
+  @Test
+  void aNewKeyHasItsLimits() throws Exception {
+    ConsoleWindow window = logIn(locked.port(), "s3cret-all").go("keys").press("New key");
+    window.fill("Name", "meter").fill("Messages per second", "50").fill("Connections", "2");
+    window.fill("Bytes per second", "2048").press("Name the key").checkAccess();
+    window.press("Create").press("Copy and close").see("limited").checkButtonsInReach();
+
+    String stored =
+        """
+        fetch('../api/v1/keys').then(answer => answer.json())
+            .then(page => page.keys.find(key => key.name === 'meter'))
+            .then(key => [key.max_bytes_per_second, key.max_connections, key.add_sender].join())
+        """;
+    assertThat(browser.run(stored)).isEqualTo("2048,2,true");
+    window.press("Revoke").fill("Type meter", "meter").press("Revoke").see("meter was revoked");
+  }
+
+  @Test
+  void oneOfThousandsOfDevicesIsFoundBannedAndReadmitted() throws Exception {
+    List<MqttSocket> devices = new ArrayList<>();
+    try (Daemon daemon = daemon("devices", CONFIG + DEVICES);
+        BlipMQ broker =
+            BlipMQ.connect(
+                ConnectOptions.to("127.0.0.1:" + daemon.port()).withApiKey("s3cret-all"));
+        Traffic traffic = Traffic.start(broker, "readings/")) {
+      // Sessions that begin together share their syncs.
+      try (var connecting = Executors.newFixedThreadPool(32)) {
+        for (int number = 0; number < 3_000; number++) {
+          MqttSocket device = new MqttSocket(daemon.socket());
+          devices.add(device);
+          String id = "pump-" + number;
+          String key = number == 2_717 ? "s3cret-rogue" : "s3cret-fleet";
+          var _ = connecting.submit(() -> device.connect(id, key));
+        }
+      }
+      ConsoleWindow window = logIn(daemon.port(), "s3cret-all").go("connections").see("loaded");
+      window.fill("Client ID or login", "pump-2718").see("1 connection").see("pump-2718");
+      window.press("Ban").see("Ban fleet").see("has 2,999 connections").press("Cancel");
+
+      browser.look(390, 800, false);
+      window.fill("Client ID or login", "PUMP-2717").see("pump-2717").checkButtonsInReach();
+      window.press("Ban").see("has 1 connection now").fill("Reason", "<b>floods</b>");
+      window.checkAccess().press("Ban").see("rogue was banned").see("0 connections");
+      assertThat(isAdmitted(daemon, "s3cret-rogue")).isFalse();
+      assertThat(isAdmitted(daemon, "s3cret-fleet")).isTrue();
+
+      window.go("bans").see("1 ban").checkButtonsInReach().checkAccess();
+      window.press("Readmit …").see("<b>floods</b>").press("Readmit").see("No bans");
+      assertThat(isAdmitted(daemon, "s3cret-rogue")).isTrue();
+
+      window.press("New ban").fill("Login", "reader").fill("Duration", "3600000");
+      window.see("has 0 connections").press("Ban").see("in 59 min");
+      window.go("sessions").fill("Client ID or login", "pump-299").see("11 sessions");
+      assertThat(traffic.published()).isPositive();
+    } finally {
+      for (MqttSocket device : devices) {
+        device.close();
+      }
+    }
+  }
+
+  private static boolean isAdmitted(Daemon daemon, String key) throws IOException {
+    try (MqttSocket device = new MqttSocket(daemon.socket())) {
+      return device.connect("probe-" + key, key);
+    }
   }
 }

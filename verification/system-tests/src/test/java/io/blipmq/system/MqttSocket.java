@@ -13,6 +13,7 @@ final class MqttSocket implements AutoCloseable {
   private static final int CONNECT = 0x10;
   private static final int PUBLISH_QOS_1 = 0x32;
   private static final int RETAIN = 1;
+  private static final int USER_AND_PASSWORD = 0xC0;
   private static final int SUBSCRIBE = 0x82;
   private static final int FAILURE = 0x80;
 
@@ -27,13 +28,22 @@ final class MqttSocket implements AutoCloseable {
 
   /** Connects with a session that lasts; false if it is refused. */
   boolean connect(String clientId) throws IOException {
+    return connect(clientId, "");
+  }
+
+  /** The same with an API key, unless that is empty. */
+  boolean connect(String clientId, String key) throws IOException {
     var body = new ByteArrayOutputStream();
     var out = new DataOutputStream(body);
     out.writeUTF("MQTT");
     out.writeByte(4);
-    out.writeByte(0);
+    out.writeByte(key.isEmpty() ? 0 : USER_AND_PASSWORD);
     out.writeShort(0);
     out.writeUTF(clientId);
+    if (!key.isEmpty()) {
+      out.writeUTF(clientId);
+      out.writeUTF(key);
+    }
     send(CONNECT, body);
     return read()[1] == 0;
   }

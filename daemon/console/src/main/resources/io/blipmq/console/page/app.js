@@ -43,6 +43,7 @@ const screens = {
   sessions: 'sessions',
   connectors: 'connectors',
   keys: 'keys',
+  bans: 'bans',
   cluster: 'cluster',
   journal: 'journal',
   settings: 'settings',

@@ -24,6 +24,7 @@ export const menu = [
     ['sessions', 'MQTT sessions', 'sessions'],
     ['connectors', 'Connectors', 'connectors'],
     ['keys', 'Keys', 'keys'],
+    ['bans', 'Bans', 'bans'],
   ]],
   ['Broker', [
     ['cluster', 'Cluster', 'cluster'],
@@ -35,7 +36,7 @@ export const menu = [
 
 /** Whether the key has the permission that a screen needs. @param {App} app @param {string} screen */
 export const mayOpen = (app, screen) =>
-  ['keys', 'settings', 'audit'].includes(screen) ? app.may.manage : screen === 'publish' ? app.may.publish : app.may.watch || screen === 'topic';
+  ['keys', 'bans', 'settings', 'audit'].includes(screen) ? app.may.manage : screen === 'publish' ? app.may.publish : app.may.watch || screen === 'topic';
 
 /** Whether the menu leads there: a single node has no cluster. @param {App} app @param {string} path */
 export const isThere = (app, path) => (path === '' || mayOpen(app, path)) && (path !== 'cluster' || app.cluster?.node !== undefined);

@@ -11,8 +11,8 @@ import { format, payload, payloadBytes } from './payload.js';
 
 /** @typedef {import('./app.js').app} App */
 
-/** @param {App} app @param {any} message @param {(message: any) => unknown} [actions] */
-export function messageView(app, message, actions) {
+/** @param {App} app @param {any} message @param {string} topic the one that is shown @param {(message: any) => unknown} [actions] */
+export function messageView(app, message, topic, actions) {
   const as = app.query.get('as') ?? format(message);
   const isDead = message.topic.startsWith('$dlq/');
   return html`<section class="card message" aria-label="Message">
@@ -20,6 +20,7 @@ export function messageView(app, message, actions) {
     <div class="body">
       ${isDead ? why(message.headers ?? {}) : ''}
       <dl class="facts">
+        ${message.topic === topic || isDead ? '' : html`<dt>Name</dt><dd class="mono">${message.topic}</dd>`}
         ${message.key === undefined ? '' : html`<dt>Key</dt><dd class="mono">${message.key}</dd>`}
         ${Object.entries(message.headers ?? {}).filter(([name]) => !(isDead && EXPLAINED.test(name))).map(([name, value]) => html`<dt>${name}</dt><dd class="mono">${value}</dd>`)}
         <dt>Partition</dt><dd>${message.partition}</dd>

@@ -3,9 +3,11 @@ import { html } from './lit-html.js';
 import { field, moment } from './fields.js';
 import { time } from './format.js';
 import { messageView } from './message.js';
+import { nameColumns, nameField, outside, wantedNames } from './names.js';
 import { MessagePages } from './pages.js';
 import { summary } from './payload.js';
 import { Scroll, table } from './table.js';
+import { isPattern } from './topic-search.js';
 
 const PAGE = 100;
 
@@ -38,27 +40,34 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
     return at && !/^\d{1,15}$/.test(at) ? html`<strong>“${at}” is not an offset</strong>Use a whole number from 0, of at most 15 digits.` : undefined;
   }
 
+  /** Why the search cannot be made, if it cannot. */
+  const badSearch = () => (wantedNames(app, topic) === undefined ? outside(app, topic) : badOffset());
+
+  const nothing = () => empty ?? html`<strong>No messages</strong>${pages.isPart ? `The topic has no message named ${pages.topic}.` : 'The topic is empty.'}`;
+
   /** The message whose details are shown: by default the one at the offset in the address, or the newest. */
   const chosen = () => (picked = pages.messages.includes(picked) ? picked
     : pages.messages.find(message => String(message.offset) === app.query.get('at')) ?? pages.messages[0]);
 
   function reload() {
     const [filter, text, partition, at, from] = ['filter', 'text', 'partition', 'at', 'from'].map(name => app.query.get(name));
-    const wanted = JSON.stringify([filter, text, partition, at, from]);
+    const names = wantedNames(app, topic);
+    const wanted = JSON.stringify([names, filter, text, partition, at, from]);
     if (wanted === asked) {
       return;
     }
     asked = wanted;
     pages?.close();
-    const mine = new MessagePages(app, topic, {
+    const mine = new MessagePages(app, names ?? topic, {
       search: { filter, text, partition },
       size: PAGE,
+      isPart: names !== topic,
       before: at ? `offset:${Number(at) + 1}` : '',
       from,
       forbidden,
     });
     pages = mine;
-    firstPage = badOffset() ? undefined : mine.begin().then(() => from && mine === pages && (picked = mine.messages.at(-1)));
+    firstPage = badSearch() ? undefined : mine.begin().then(() => from && mine === pages && (picked = mine.messages.at(-1)));
   }
 
   reload();
@@ -89,6 +98,7 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
     },
     view: (current = chosen()) => html`
       <div class="filters message-search" role="search">
+        ${nameField(app, topic)}
         ${app.about?.payloads === false ? '' : field(app, 'text', 'Text in the payload')}
         ${field(app, 'filter', "Filter: key == 'eu' && header.kind ^= 'order.'", { wide: true })}
         ${app.query.get('from') && !badOffset() ? '' : field(app, 'at', 'Up to offset', { type: 'number' })}
@@ -109,15 +119,16 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
             picked = message;
             app.draw();
           },
-          empty: badOffset() ?? pages.empty(empty ?? html`<strong>No messages</strong>The topic is empty.`, empty ?? html`<strong>No messages</strong>The topic does not exist.`),
+          empty: badSearch() ?? pages.empty(nothing(), empty ?? html`<strong>No messages</strong>The topic does not exist.`),
           columns: columns ?? [
-            { title: 'Offset', right: true, cell: message => (pages.messages.some(each => each.partition > 0) ? place(message) : message.offset) },
+            { title: 'Offset', right: true, minor: isPattern(topic), cell: message => (pages.messages.some(each => each.partition > 0) ? place(message) : message.offset) },
             { title: 'Time', cell: message => time(message.created) },
+            ...nameColumns(topic),
             { title: 'Key', minor: true, cell: message => message.key ?? '' },
             payloadColumn,
           ],
         })}
-        ${current ? messageView(app, current, actions) : ''}
+        ${current ? messageView(app, current, topic, actions) : ''}
       </div>`,
   };
 }

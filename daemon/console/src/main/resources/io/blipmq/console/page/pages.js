@@ -3,7 +3,7 @@
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { failure, noMatch, notRead } from './fields.js';
-import { asOf, number, time } from './format.js';
+import { asOf, count, number, time } from './format.js';
 
 /** After this many messages without a match, a search goes on only if somebody asks for it. */
 const PATIENCE = 200_000;
@@ -44,16 +44,18 @@ export class MessagePages {
    * @param {object} pages
    * @param {Record<string, string | null>} pages.search as the API takes it
    * @param {number} pages.size
+   * @param {boolean} [pages.isPart] whether the topic is only some names of a pattern topic
    * @param {string} [pages.before] the position at which the newest page ends
    * @param {string | null} [pages.from] the time at which the first page begins
    * @param {() => void} [pages.forbidden] is called if the key may not read the topic
    */
-  constructor(app, topic, { search, size, before = '', from, forbidden }) {
+  constructor(app, topic, { search, size, isPart = false, before = '', from, forbidden }) {
     this.app = app;
     this.topic = topic;
     this.path = api.path('topics', topic, 'messages');
     this.search = search;
     this.size = size;
+    this.isPart = isPart;
     this.upTo = from ? '' : before;
     this.from = from;
     this.forbidden = forbidden;
@@ -134,7 +136,8 @@ export class MessagePages {
 
   #backwards = async () => {
     const page = await this.#load({ before: this.#before });
-    this.#ended = page.before === this.#before || page.searched === 0;
+    // Other names' messages do not count as searched.
+    this.#ended = page.before === this.#before || (page.searched === 0 && !this.isPart);
     this.#before = page.before;
     this.#after ||= page.after;
     this.messages = this.messages.concat(newestFirst(page.messages));
@@ -187,8 +190,9 @@ export class MessagePages {
   /** How far a search has looked, and how old the list is. */
   status() {
     const isComplete = this.#ended && this.#caughtUp;
-    const found = this.#isSearch && (this.#after || this.#isMissing) ? `${number(this.messages.length)} found among ${isComplete ? 'all ' : ''}${number(this.#searched)}` : '';
-    return html`<span class="muted" role="status">${this.#isLoading && this.#isSearch ? 'Searching …' : ''} ${found} ${asOf(this.#loadedAt)}
+    const found = this.#isSearch && (this.#after || this.#isMissing) ? `${number(this.messages.length)} found among ${isComplete ? 'all ' : ''}${number(this.#searched)}`
+      : this.isPart && this.#after ? `${count(this.messages.length, 'message')} of ${this.topic}${isComplete ? '' : ' so far'}` : '';
+    return html`<span class="muted" role="status">${this.#isLoading && (this.#isSearch || this.isPart) ? 'Searching …' : ''} ${found} ${asOf(this.#loadedAt)}
       ${this.messages.length === 0 ? '' : this.#failure ? failure(this.app, this.#failure.error, this.#goOn)
         : this.#paused ? html`<button class="link" @click=${this.#goOn}>Look further</button>` : ''}</span>`;
   }

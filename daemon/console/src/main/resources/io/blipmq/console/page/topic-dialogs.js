@@ -2,8 +2,9 @@
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { STAY, ask, confirm, topicName } from './dialog.js';
-import { bytes, count } from './format.js';
+import { bytes, count, number } from './format.js';
 import { asPreviewed } from './group-dialogs.js';
+import { isPattern } from './topic-search.js';
 import { SIZES, durationText, sizeText, unitInput, withUnit } from './units.js';
 
 /** @typedef {import('./app.js').app} App */
@@ -63,13 +64,24 @@ function effect(changes) {
   return 'retention' in changes ? { verb: 'delete or expire', does: 'deletes or expires' } : { verb: 'expire', does: 'expires' };
 }
 
+/** The broker lists only the first names. @param {string[]} names @param {number} all */
+const examples = (names, all) => html`${names.slice(0, 10).map((name, i) => html`${i > 0 ? ', ' : ''}<code>${name}</code>`)}${all > 10 ? ` and ${number(all - 10)} more` : ''}`;
+
+/** What a new pattern topic does to the topics that it matches. @param {string} pattern @param {any} found */
+const takeover = (pattern, found) => html`<p>This one topic will store the messages of the names that match <code>${pattern}</code>.</p>
+  ${found.automatic > 0 ? html`<p>It takes over <b>${count(found.automatic, 'automatic topic')}</b>: ${examples(found.automatic_names, found.automatic)}.</p>`
+    : html`<p>It matches no automatic topic now.</p>`}
+  ${found.declared > 0 ? html`<p>It leaves <b>${count(found.declared, 'declared topic')}</b> alone: ${examples(found.declared_names, found.declared)}.</p>` : ''}
+  <p class="hint">An automatic topic, even one that appears before you confirm, passes its name on with a later message, once its readers have finished.
+    Its groups continue, but its history and offsets end.</p>`;
+
 /** @param {App} app */
 export function createTopic(app) {
   ask({
     title: 'New topic',
     button: 'Create',
     body: () => html`
-      <label>Name <small>separate levels with /</small><input name="name" required autofocus autocomplete="off" spellcheck="false"></label>
+      <label>Name <small>separate levels with /; a pattern such as orders/# stores many names in one topic</small><input name="name" required autofocus autocomplete="off" spellcheck="false"></label>
       <label>Partitions <small>more than one lets several consumers share a topic and keep the order of each key</small>
         <input name="partitions" type="number" min="1" value="1"></label>
       ${options({})}`,
@@ -78,8 +90,15 @@ export function createTopic(app) {
       if (name === undefined) {
         return STAY;
       }
-      await api.change('PUT', api.path('topics', name), { partitions: figure(data, 'partitions') || 1, ...body(data, {}) });
-      app.go(api.path('topics', name));
+      const path = api.path('topics', name);
+      const wanted = { partitions: figure(data, 'partitions') || 1, ...body(data, {}) };
+      const create = () => api.change('PUT', path, wanted).then(() => app.go(path));
+      if (!isPattern(name)) {
+        return create();
+      }
+      // A refusal appears in this form, where the name can be corrected.
+      const found = await api.change('PUT', path, wanted, { dry_run: true });
+      ask({ title: `Create the pattern topic ${name}`, button: 'Create', body: () => takeover(name, found), submit: create });
     },
   });
 }
@@ -152,14 +171,15 @@ export function deleteTopic(app, topic) {
     title: `Delete ${topic}`,
     name: topic,
     button: 'Delete',
-    preview: async () => ({
-      ...(await api.change('DELETE', path, undefined, { dry_run: true })),
-      retained: (await api.get('/retained', { filter: topic })).retained.length > 0,
-    }),
+    preview: async () => {
+      const found = await api.change('DELETE', path, undefined, { dry_run: true });
+      return { ...found, retained: found.retained ?? (await api.get('/retained', { filter: topic })).retained.length };
+    },
     describe: found => html`<p>This deletes the topic with <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)})
       ${found.groups.length > 0 ? html` and ${found.groups.length === 1 ? 'its group' : 'its groups'} <b>${found.groups.join(', ')}</b>${found.more_groups ? ` and ${found.more_groups} more` : ''}` : ''}.
       ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}
-      ${found.retained ? 'Its retained value is cleared.' : ''}
+      ${found.retained === 0 ? '' : isPattern(topic) ? html`It clears <b>${count(found.retained, 'retained value')}</b>.` : 'Its retained value is cleared.'}
+      ${isPattern(topic) ? 'Its groups remain, and each name gets a topic of its own again.' : ''}
       Any dead letters stay until you discard them.</p>`,
     act: async found => {
       await api.change('DELETE', path, undefined, asPreviewed(found));

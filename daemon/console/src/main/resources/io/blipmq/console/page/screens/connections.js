@@ -1,7 +1,9 @@
 // Who is connected, and why somebody is slow.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
+import { ban, canBeBanned } from '../ban-dialog.js';
 import { ask } from '../dialog.js';
+import { field } from '../fields.js';
 import { ago, bytes, number } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
@@ -13,18 +15,21 @@ export default function connections(app) {
     member: 'connections',
     thing: 'connection',
     key: row => String(row.id),
+    parameters: () => ({ search: app.query.get('search') }),
+    search: () => app.query.get('search'),
     columns: [
       { title: 'Peer', cell: row => html`<b>${row.peer}</b> ${row.client ? html`<span class="muted">${row.client}</span>` : ''}
         ${row.waiting ? html`<span class="tag warning reason" title=${row.waiting}>${row.waiting}</span>` : ''}` },
       { title: 'Protocol', minor: true, by: row => row.protocol, cell: row => row.protocol },
-      { title: 'Key', minor: true, by: row => row.principal, cell: row => row.principal },
+      { title: 'Login', minor: true, by: row => row.principal, cell: row => row.principal },
       { title: 'Since', minor: true, cell: row => ago(row.since) },
       { title: 'Received', right: true, by: row => row.received_bytes, minor: true, cell: row => bytes(row.received_bytes) },
       { title: 'Sent', right: true, by: row => row.sent_bytes, minor: true, cell: row => bytes(row.sent_bytes) },
       { title: 'Buffered', right: true, by: row => row.buffered_bytes, cell: row => bytes(row.buffered_bytes) },
       { title: 'Subscriptions', right: true, by: row => row.subscriptions, minor: true, cell: row => number(row.subscriptions) },
       ...(app.may.change ? [{ title: '', right: true, cell: (/** @type {any} */ row) => (row.gone ? '' : html`
-        <button class="small" @click=${() => disconnect(row)}>Disconnect</button>`) }] : []),
+        <button class="small" @click=${() => disconnect(row)}>Disconnect</button>
+        ${canBeBanned(row.principal) ? html`<button class="small danger" @click=${() => ban(app, list.reload, row.principal)}>Ban</button>` : ''}`) }] : []),
     ],
   });
 
@@ -46,7 +51,7 @@ export default function connections(app) {
     ...list.updates,
     view: () => html`
       ${head(app, 'Connections')}
-      <div class="filters">${list.total()}</div>
+      <div class="filters" role="search">${field(app, 'search', 'Client ID or login')} ${list.total()}</div>
       ${list.view(html`<strong>No connections</strong>`)}`,
   };
 }

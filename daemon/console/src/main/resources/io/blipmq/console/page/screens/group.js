@@ -141,7 +141,8 @@ export default function group(app, pattern, name) {
         }
         show(found, subscriptions.length === figures.subscriptions);
       } else {
-        show(undefined, true);
+        // The topic is gone, or the group reads one name inside a pattern topic.
+        return pollTotals().then(() => now && !explained && !closed && begin());
       }
       if (!explained && !missing) {
         begin();
@@ -187,6 +188,7 @@ export default function group(app, pattern, name) {
           ${app.may.change ? html`<button class="small" @click=${() => app.attempt(existing(pattern, name).then(current => configure(app, path, current)))}>Change</button>` : ''}</div>
         <dl class="body facts">${settings(words()).map(([member, title, , unset]) => html`<dt>${title}</dt><dd>${unset && !now[member] ? unset : shown(now, member)}</dd>`)}
           ${filter ? html`<dt>Filter</dt><dd class="mono">${filter}</dd>` : ''}
+          <dt>Order by name</dt><dd>${now.order_by_name ? 'on' : 'off'}</dd>
           <dt>After a restart</dt><dd>${now.keep_leases ? 'running jobs stay with their workers' : 'messages in flight are redelivered'}</dd></dl>
       </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker started">
@@ -217,6 +219,7 @@ function configure(app, path, group) {
     body: () => html`<div class="fields">${settings(words).map(([member, title, hint, unset = 'default']) => html`<label>${title} <small>${hint}</small>
         ${member.endsWith('_ms') ? unitInput(member, shown(group, member), unset)
           : html`<input name=${member} type="number" min="0" value=${shown(group, member)} placeholder=${unset} autocomplete="off">`}</label>`)}
+        <label class="check wide"><input type="checkbox" name="order_by_name" ?checked=${group.order_by_name}> Order by name: deliver a topic name’s next ${words.item} only once the previous one is settled</label>
         <label class="check wide"><input type="checkbox" name="keep_leases" ?checked=${group.keep_leases}> Keep ${words.running} with their ${words.consumer}s through a restart</label>
         <label class="check wide"><input type="checkbox" name="preset"> Apply the preset for jobs, which does that and retries for about a day</label></div>
       <p class="hint">Changes apply to all consumers immediately. Leave a field empty to use the broker’s default. A consumer that subscribes with its own values overwrites these.</p>`,
@@ -224,8 +227,10 @@ function configure(app, path, group) {
       const changes = settings(words).map(([member]) => [member, String(data.get(member)).trim()])
         .filter(([member, text]) => text !== shown(group, member))
         .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? withUnit(data, member) : Number(text)]);
-      if (data.has('keep_leases') !== (group.keep_leases ?? false)) {
-        changes.push(['keep_leases', data.has('keep_leases')]);
+      for (const member of ['order_by_name', 'keep_leases']) {
+        if (data.has(member) !== (group[member] ?? false)) {
+          changes.push([member, data.has(member)]);
+        }
       }
       if (data.has('preset')) {
         changes.push(['preset', 'jobs']);

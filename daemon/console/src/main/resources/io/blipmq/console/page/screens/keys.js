@@ -2,8 +2,19 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { STAY, ask, confirm } from '../dialog.js';
+import { bytes, count } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
+
+/** The limits that all connections of a key share: the member, its label, and its value in words. @type {[string, string, (limit: number) => string][]} */
+const LIMITS = [
+  ['max_messages_per_second', 'Messages per second', limit => `${count(limit, 'message')}/s`],
+  ['max_bytes_per_second', 'Bytes per second', limit => `${bytes(limit)}/s`],
+  ['max_connections', 'Connections', limit => count(limit, 'connection')],
+];
+
+/** @param {any} key */
+const limits = key => LIMITS.filter(([member]) => key[member] > 0).map(([member, , words]) => words(key[member]));
 
 /** @param {import('../app.js').app} app */
 export default function keys(app) {
@@ -13,7 +24,8 @@ export default function keys(app) {
     thing: 'key',
     key: row => row.name,
     columns: [
-      { title: 'Name', cell: row => html`<b>${row.name}</b> ${row.configured ? html`<span class="tag" title="Change it in the configuration">configured</span>` : ''}` },
+      { title: 'Name', cell: row => html`<b>${row.name}</b> ${row.configured ? html`<span class="tag" title="Change it in the configuration">configured</span>` : ''}
+        ${limits(row).length > 0 ? html`<span class="tag" title=${limits(row).join(', ')}>limited</span>` : ''}` },
       { title: 'Publishes to', minor: true, cell: row => cell(row.publish) },
       { title: 'Reads', minor: true, cell: row => cell(row.subscribe) },
       { title: 'Groups', minor: true, cell: row => (row.groups ? cell(row.groups) : 'all') },
@@ -34,6 +46,10 @@ export default function keys(app) {
       <label>May publish to <small>topics or patterns, separated by spaces</small><input name="publish" placeholder="orders/#" autocomplete="off"></label>
       <label>May read <small>add $dlq/# for dead letters, and $SYS/# for the audit</small><input name="subscribe" placeholder="orders/#" autocomplete="off"></label>
       <label>May use the groups <small>names, which may end with *</small><input name="groups" placeholder="all" autocomplete="off"></label>
+      <div class="fields">${LIMITS.map(([member, label]) => html`<label>${label}
+        <input name=${member} type="number" min="0" placeholder="no limit"></label>`)}</div>
+      <p class="hint">All connections of the key share these limits.</p>
+      <label class="check"><input type="checkbox" name="add_sender"> Name the key in the header blip-sender of its messages</label>
       <label class="check"><input type="checkbox" name="watch"> May watch: view all statistics, but not read payloads or make changes</label>
       <label class="check"><input type="checkbox" name="manage"> May manage the broker</label>`,
     submit: async data => {
@@ -43,6 +59,8 @@ export default function keys(app) {
         publish: patterns(data.get('publish')),
         subscribe: patterns(data.get('subscribe')),
         ...(groups.length > 0 && { groups }),
+        ...Object.fromEntries(LIMITS.map(([member]) => [member, Number(data.get(member))]).filter(([, limit]) => limit)),
+        ...(data.has('add_sender') && { add_sender: true }),
         watch: data.get('watch') !== null,
         manage: data.get('manage') !== null,
       });
@@ -93,6 +111,8 @@ export default function keys(app) {
           <dt>Publishes to</dt><dd>${tags(row.publish)}</dd>
           <dt>Reads</dt><dd>${tags(row.subscribe)}</dd>
           <dt>Groups</dt><dd>${row.groups ? tags(row.groups) : 'all'}</dd>
+          <dt>Limits</dt><dd>${limits(row).join(', ') || 'none'}</dd>
+          <dt>Sender’s header</dt><dd>${row.add_sender ? 'added' : 'not added'}</dd>
         </dl>`,
       submit: async data => {
         const asked = edits;

@@ -1,11 +1,12 @@
 // The dead letters of a group. They can be sent back, edited first, or thrown away.
 import { html } from '../lit-html.js';
-import * as api from '../api.js';
 import { time } from '../format.js';
 import { head } from '../frame.js';
 import { letterActions } from '../group-dialogs.js';
+import { topicAddress } from '../group-table.js';
 import { again } from '../message.js';
 import { messageBrowser, payloadColumn, place } from '../messages.js';
+import { nameColumns } from '../names.js';
 import { isPattern } from '../topic-search.js';
 import { patternLetters } from './pattern-letters.js';
 
@@ -15,9 +16,17 @@ const MAX_LISTED = 10_000;
 /** What the worker said when it failed. @param {any} message */
 const detail = message => message.headers?.['blip-dead-detail'] ?? '';
 
-/** @param {import('../app.js').app} app @param {string} topic @param {string} group */
-export default function letters(app, topic, group) {
-  if (isPattern(topic)) {
+/** The name under which a dead letter was published. @param {any} message */
+const origin = message => message.headers?.['blip-dead-topic'];
+
+/**
+ * @param {import('../app.js').app} app
+ * @param {string} topic
+ * @param {string} group
+ * @param {string} [shared] is given for the dead letters that a pattern's names share in one topic
+ */
+export default function letters(app, topic, group, shared) {
+  if (isPattern(topic) && !shared) {
     return patternLetters(app, topic, group);
   }
   /** @type {Set<string>} */
@@ -54,7 +63,8 @@ export default function letters(app, topic, group) {
       { title: '', cell: message => html`<input type="checkbox" aria-label=${`Select ${place(message)}`} .checked=${marked.has(place(message))}
         @click=${(/** @type {Event} */ e) => e.stopPropagation()}
         @change=${() => { marked.delete(place(message)) || marked.add(place(message)); app.draw(); }}>` },
-      { title: 'Cause', cell: message => html`<span class="tag">${message.headers?.['blip-dead-cause'] ?? message.headers?.['blip-dead-reason']}</span>` },
+      ...nameColumns(topic, origin),
+      { title: 'Cause', minor: isPattern(topic), cell: message => html`<span class="tag">${message.headers?.['blip-dead-cause'] ?? message.headers?.['blip-dead-reason']}</span>` },
       { title: 'Failed', minor: true, cell: message => time(message.headers?.['blip-dead-time'] ?? message.created) },
       { title: 'Key', minor: true, cell: message => message.key ?? '' },
       { title: 'Error', wide: true, cell: message => html`<span title=${detail(message)}>${detail(message)}</span>` },
@@ -62,7 +72,7 @@ export default function letters(app, topic, group) {
     ],
     actions: message => (app.may.change ? html`
       <button class="small" @click=${() => actions.resendOne(place(message))}>Resend</button>
-      <button class="small" @click=${() => again(app, { ...message, topic, deadLetterOf: group })}>Edit a copy</button>` : ''),
+      <button class="small" @click=${() => again(app, { ...message, topic: origin(message) ?? topic, deadLetterOf: group })}>Edit a copy</button>` : ''),
   });
 
   return {
@@ -77,7 +87,7 @@ export default function letters(app, topic, group) {
     },
     view: () => html`
       ${head(app, group, {
-        crumb: html`<a href="#/dead-letters">Dead letters</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
+        crumb: html`<a href="#/dead-letters">Dead letters</a> of <a href=${topicAddress(topic)}>${topic}</a>`,
         actions: app.may.change && browser.shown().length > 0 ? html`
           <button class="primary" @click=${() => actions.resend(meant().select())}>Resend ${meant().words}</button>
           <button class="danger" @click=${() => actions.discard(meant().select())}>Discard ${meant().words}</button>` : '',

@@ -4,7 +4,11 @@ import { head } from '../frame.js';
 import { letterActions } from '../group-dialogs.js';
 import { topicAddress } from '../group-table.js';
 import { Listing } from '../listing.js';
+import { isPattern } from '../topic-search.js';
 import { figureColumns, lettersAddress } from './dead-letters.js';
+
+/** A row with a pattern stands for one dead-letter topic that its names share. @param {any} row */
+const messagesAddress = row => lettersAddress(row) + (isPattern(row.topic) ? '/shared' : '');
 
 /** @param {typeof import('../app.js').app} app @param {string} pattern @param {string} group */
 export function patternLetters(app, pattern, group) {
@@ -14,7 +18,7 @@ export function patternLetters(app, pattern, group) {
     thing: 'topic',
     key: row => row.letters,
     parameters: () => ({ pattern, group }),
-    columns: [{ title: 'Topic', by: row => row.topic, cell: row => html`<a href=${lettersAddress(row)}>${row.topic}</a>` }, ...figureColumns],
+    columns: [{ title: 'Topic', by: row => row.topic, cell: row => html`<a href=${messagesAddress(row)}>${row.topic}</a>` }, ...figureColumns],
   });
   const actions = letterActions(app, pattern, group, list.reload);
   return {

@@ -6,6 +6,7 @@ import { exactText } from '../fields.js';
 import { head } from '../frame.js';
 import { icon } from '../icons.js';
 import { jobLink } from '../job.js';
+import { isPattern } from '../topic-search.js';
 import { durationText, unitInput, withUnit } from '../units.js';
 import { repeat } from '../directives/repeat.js';
 
@@ -76,7 +77,8 @@ export default function publish(app) {
     if (!app.may.watch) {
       return;
     }
-    topics = ((await api.get('/topics', { prefix, limit: 20 }).catch(() => ({}))).topics ?? []).map((/** @type {any} */ each) => each.topic);
+    topics = ((await api.get('/topics', { prefix, limit: 20 }).catch(() => ({}))).topics ?? []).map((/** @type {any} */ each) => each.topic)
+      .filter((/** @type {string} */ topic) => !isPattern(topic));
     app.draw();
   }
 

@@ -2,6 +2,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { confirm } from '../dialog.js';
+import { field } from '../fields.js';
 import { ago, compact, count } from '../format.js';
 import { head } from '../frame.js';
 import { asPreviewed } from '../group-dialogs.js';
@@ -14,6 +15,8 @@ export default function sessions(app) {
     member: 'sessions',
     thing: 'session',
     key: row => row.client,
+    parameters: () => ({ search: app.query.get('search') }),
+    search: () => app.query.get('search'),
     columns: [
       { title: 'Client', by: row => row.client, cell: row => html`<b>${row.client}</b> <span class=${row.connected ? 'tag ok' : 'tag'}>${row.connected ? 'connected' : 'offline'}</span>` },
       { title: 'Since', minor: true, cell: row => (row.since ? ago(row.since) : '') },
@@ -46,7 +49,7 @@ export default function sessions(app) {
     ...list.updates,
     view: () => html`
       ${head(app, 'MQTT sessions')}
-      <div class="filters">${list.total()}</div>
+      <div class="filters" role="search">${field(app, 'search', 'Client ID or login')} ${list.total()}</div>
       ${list.view(html`<strong>No sessions</strong>An MQTT client that connects without a clean start gets a session, which queues its messages while it is offline.`)}`,
   };
 }

@@ -8,9 +8,14 @@ import { head } from '../frame.js';
 import { groupsTable } from '../group-table.js';
 import { jobLookup } from '../job.js';
 import { messageBrowser } from '../messages.js';
+import { storingTopic, wantedNames } from '../names.js';
 import { table } from '../table.js';
 import { tail } from '../tail.js';
 import { changeTopic, deleteTopic, purgeTopic } from '../topic-dialogs.js';
+import { isPattern } from '../topic-search.js';
+
+/** How often the page of a missing topic asks whether a pattern topic has its name. */
+const LOOKUP_MILLIS = 5_000;
 
 const tabs = { messages: 'Messages', live: 'Live tail', figures: 'Figures', job: 'Message status' };
 
@@ -27,12 +32,51 @@ export default function topic(app, name) {
   let part;
   let tab = '';
   let first = 'messages';
+  let closed = false;
+  let lookupDue = 0;
+  /** Whether the last live figures lacked the topic. */
+  let absent = false;
+
+  /** A name inside a pattern topic has no page of its own, so this goes on to that topic's. */
+  async function lookUp() {
+    if (performance.now() < lookupDue) {
+      return;
+    }
+    lookupDue = Infinity;
+    // The frame shows when the broker is offline.
+    const storing = await storingTopic(name).catch(() => undefined);
+    lookupDue = performance.now() + LOOKUP_MILLIS;
+    if (closed || !absent) {
+      return;
+    }
+    if (storing) {
+      location.replace(`#${api.path('topics', storing)}?${new URLSearchParams({ ...Object.fromEntries(app.query), name })}`);
+    } else {
+      missing = `The topic ${name} ${now ? 'does not exist any more' : 'does not exist'}.`;
+      app.draw();
+    }
+  }
+
+  /** The chosen name stays when the tab changes. @param {string} value */
+  function tabAddress(value) {
+    const chosen = app.query.get('name');
+    return `#${api.path('topics', name)}?${new URLSearchParams({ tab: value, ...(chosen && { name: chosen }) })}`;
+  }
+
+  /** Nobody can publish to a pattern, so the form gets the chosen name, or the beginning of one. */
+  const publishAddress = () => `#/publish?topic=${encodeURIComponent((wantedNames(app, name) ?? name).split(/[+#]/)[0])}`;
 
   async function load() {
     try {
       now = { ...(await api.get(api.path('topics', name))), groups: now?.groups };
     } catch (e) {
-      missing = /** @type {Error} */ (e).message;
+      const error = /** @type {api.ApiError} */ (e);
+      if (error.status === 404) {
+        absent = true;
+        await lookUp();
+      } else {
+        missing = error.message;
+      }
     }
     app.draw();
   }
@@ -71,6 +115,7 @@ export default function topic(app, name) {
 
   function figures() {
     return html`
+      ${isPattern(name) ? html`<p class="muted">These figures and options cover all names in ${name}.</p>` : ''}
       <dl class="figures">
         ${[
           now.list_length === undefined ? ['Messages', compact(now.depth)] : ['Redis list length', compact(now.list_length)],
@@ -118,10 +163,12 @@ export default function topic(app, name) {
     watch: () => ({ topic: name, limit: 1_000 }),
     /** @param {any} figures */
     live({ topic, subscriptions }) {
-      if (!topic) {
-        missing = `The topic ${name} ${now ? 'does not exist any more' : 'does not exist'}.`;
+      absent = !topic;
+      if (absent) {
+        lookUp();
         return;
       }
+      lookupDue = 0;
       if (missing) {
         [missing, tab] = ['', ''];
         choose();
@@ -132,6 +179,7 @@ export default function topic(app, name) {
     },
     changed: choose,
     close() {
+      closed = true;
       traffic.close();
       part?.close?.();
     },
@@ -139,13 +187,13 @@ export default function topic(app, name) {
       ${head(app, name, {
         crumb: html`<a href="#/topics">Topics</a>`,
         actions: html`
-          ${app.may.publish && !name.startsWith('$') ? html`<a class="button" href=${`#/publish?topic=${encodeURIComponent(name)}`}>Publish</a>` : ''}
+          ${app.may.publish && !name.startsWith('$') ? html`<a class="button" href=${publishAddress()}>Publish</a>` : ''}
           ${app.may.change && !missing && !name.startsWith('$') ? html`
             <button @click=${() => purgeTopic(app, name, () => part?.again?.())}>Purge</button>
             <button class="danger" @click=${() => deleteTopic(app, name)}>Delete</button>` : ''}`,
       })}
       <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || value === 'job' || app.may.watch).map(([value, title]) => html`
-        <a href=${`#${api.path('topics', name)}?tab=${value}`} aria-current=${value === tab ? 'page' : 'false'}>${title}</a>`)}</nav>
+        <a href=${tabAddress(value)} aria-current=${value === tab ? 'page' : 'false'}>${title}</a>`)}</nav>
       ${missing ? html`<p class="notice error">${missing}</p>` : part ? part.view() : now ? figures() : ''}`,
   };
 }

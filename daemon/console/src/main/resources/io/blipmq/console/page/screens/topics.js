@@ -9,7 +9,7 @@ import { icon } from '../icons.js';
 import { Listing } from '../listing.js';
 import { tagged } from '../table.js';
 import { createTopic } from '../topic-dialogs.js';
-import { searchFor } from '../topic-search.js';
+import { isPattern, searchFor } from '../topic-search.js';
 
 /** @typedef {{ name: string, depth: number, topic?: any, children: Map<string, Branch> }} Branch */
 
@@ -41,7 +41,8 @@ export default function topics(app) {
     member: 'topics',
     thing: 'topic',
     key: topic => topic.topic,
-    columns: columns(topic => tagged(html`<a href=${`#${api.path('topics', topic.topic)}`}>${topic.topic}</a>`, isList(topic) ? 'Redis list' : '')),
+    columns: columns(topic => tagged(html`<a href=${`#${api.path('topics', topic.topic)}`}>${topic.topic}</a>`,
+      isList(topic) ? 'Redis list' : isPattern(topic.topic) ? 'pattern' : '')),
     // Dead letters have their own screen.
     shows: topic => !topic.topic.startsWith('$dlq/') || search().startsWith('$') || Boolean(app.query.get('prefix')),
     parameters: () => ({ prefix: app.query.get('prefix'), ...searchFor(search()) }),
