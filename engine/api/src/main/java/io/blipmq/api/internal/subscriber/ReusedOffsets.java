@@ -50,7 +50,7 @@ public final class ReusedOffsets {
   private long reusableBelow;
 
   public ReusedOffsets(int prefetch) {
-    capacity = Math.min(MAX_REMEMBERED, 4L * prefetch);
+    capacity = Math.min(MAX_REMEMBERED, 2L * prefetch);
   }
 
   /** Notes that the offsets delivered so far may be given to other messages. */
@@ -65,7 +65,8 @@ public final class ReusedOffsets {
       var fingerprint = new Fingerprint(delivery.message());
       latest.putLast(place, fingerprint);
       latest.putLast(place.in(delivery.topic()), fingerprint);
-      while (latest.size() > capacity) {
+      int placesEach = delivery.storedIn().equals(delivery.topic()) ? 1 : 2;
+      while (latest.size() > placesEach * capacity) {
         latest.pollFirstEntry();
       }
     } else if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
