@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * object. Their consumers do not count.
  */
 public final class Delivery {
-  private final String topic;
+  
   private final String storedIn;
   private final int partition;
   private final long offset;
@@ -40,8 +40,7 @@ public final class Delivery {
       int attempt,
       Message message,
       @Nullable Consumer consumer) {
-    String name = message.nameOrNull();
-    this.topic = name != null && Patterns.hasWildcard(topic) ? name : topic;
+    
     this.storedIn = topic;
     this.partition = partition;
     this.offset = offset;
@@ -52,8 +51,9 @@ public final class Delivery {
 
   /** Returns the topic that the message was published to, which is never a pattern. */
   public String topic() {
-    return topic;
-  }
+    String name = message.nameOrNull();
+ return name != null && Patterns.hasWildcard(storedIn) ? name : storedIn;
+ }
 
   /**
    * Returns the topic to which the partition and the offset belong, as {@link Consumer#positions}
@@ -167,7 +167,7 @@ public final class Delivery {
   private Consumer consumer() {
     if (consumer == null) {
       throw new BlipException.InvalidRequest(
-          "this delivery of " + topic + " has no consumer; pass one to its constructor");
+          "this delivery of " + topic() + " has no consumer; pass one to its constructor");
     }
     return consumer;
   }
@@ -179,18 +179,18 @@ public final class Delivery {
         && partition == that.partition
         && attempt == that.attempt
         && message.equals(that.message)
-        && topic.equals(that.topic);
+        && topic().equals(that.topic());
   }
 
   @Override
   public int hashCode() {
-    int place = 31 * (31 * topic.hashCode() + partition) + Long.hashCode(offset);
+    int place = 31 * (31 * topic().hashCode() + partition) + Long.hashCode(offset);
     return 31 * (31 * place + attempt) + message.hashCode();
   }
 
   @Override
   public String toString() {
     return "Delivery[topic=%s, partition=%s, offset=%s, attempt=%s, message=%s]"
-        .formatted(topic, partition, offset, attempt, message);
+        .formatted(topic(), partition, offset, attempt, message);
   }
 }

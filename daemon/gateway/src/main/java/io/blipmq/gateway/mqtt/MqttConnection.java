@@ -106,9 +106,7 @@ final class MqttConnection extends StreamConnection {
         logIn(
             login,
             why -> {
-              if (why.filter(MqttConnection::isAboutCredential).isPresent()) {
-                ConnectAdmission.explainUnknownLogin(login, why.get(), services(), client());
-              }
+              why.filter(MqttConnection::isAboutCredential).ifPresent(reason -> ConnectAdmission.explainUnknownLogin(login, reason, services(), client()));
               admit(opening, why);
             });
       }
