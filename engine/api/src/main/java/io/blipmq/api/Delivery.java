@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * object. Their consumers do not count.
  */
 public final class Delivery {
-  
+
   private final String storedIn;
   private final int partition;
   private final long offset;
@@ -40,7 +40,7 @@ public final class Delivery {
       int attempt,
       Message message,
       @Nullable Consumer consumer) {
-    
+
     this.storedIn = topic;
     this.partition = partition;
     this.offset = offset;
@@ -52,8 +52,8 @@ public final class Delivery {
   /** Returns the topic that the message was published to, which is never a pattern. */
   public String topic() {
     String name = message.nameOrNull();
- return name != null && Patterns.hasWildcard(storedIn) ? name : storedIn;
- }
+    return name != null && Patterns.hasWildcard(storedIn) ? name : storedIn;
+  }
 
   /**
    * Returns the topic to which the partition and the offset belong, as {@link Consumer#positions}

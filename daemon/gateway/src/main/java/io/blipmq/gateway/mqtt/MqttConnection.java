@@ -106,7 +106,9 @@ final class MqttConnection extends StreamConnection {
         logIn(
             login,
             why -> {
-              why.filter(MqttConnection::isAboutCredential).ifPresent(reason -> ConnectAdmission.explainUnknownLogin(login, reason, services(), client()));
+              why.filter(MqttConnection::isAboutCredential)
+                  .ifPresent(reason ->
+                      ConnectAdmission.explainUnknownLogin(login, reason, services(), client()));
               admit(opening, why);
             });
       }

@@ -57,7 +57,7 @@ public final class Backlog extends BacklogPosition {
     NameFilter names = cursor.names;
     while (taken < max && before(visible) && (head == null || walker.arrival() <= head.limit())) {
       Message message = walker.message();
-      if (names != null && message != null && !names.test(walker.offset, message)) {
+      if (names != null && message != null && !names.claims(walker.offset, message)) {
         passOverOthers(names, visible);
         continue;
       }

@@ -135,11 +135,8 @@ final class NameFilter {
   /** Returns the starts for a settlement record. */
   Map<String, Long> starts() {
     clearPassedStarts();
-    if (lastStart == 0) {
-      return Map.of();
-    }
-    long floor = cursor.committed();
-    Map<String, Long> starts = new TreeMap<>(since);
+    Map<String, Long> starts = new TreeMap<>(lastStart == 0 ? Map.of() : since);
+    long floor = starts.isEmpty() ? 0 : cursor.committed();
     starts.entrySet().removeIf(one -> one.getValue() <= floor && !remnants.contains(one.getKey()));
     return starts;
   }
@@ -268,6 +265,15 @@ final class NameFilter {
 
   boolean test(long offset, Message message) {
     return offset >= since(cursor.topicOf(message));
+  }
+
+  /** Like {@link #test}, for a message that the cursor is about to read. */
+  boolean claims(long offset, Message message) {
+    boolean own = test(offset, message);
+    if (own && matches.wasNotLookedUp(offset)) {
+      cursor.partition.runLocked(() -> index.claim(matches, offset));
+    }
+    return own;
   }
 
   /** Returns whether offsets without a message, in memory or in the log, were other names'. */

@@ -69,10 +69,14 @@ public final class NameCheck implements Check {
     if (topic.hasLiveDedupIds()) {
       return Optional.of("It has deduplication ids from before the declaration.");
     }
+
     return switch (topic.partitions().getFirst().contents()) {
       case IN_USE -> Optional.of("Its subscriptions have not settled all of its messages.");
       case UNREAD -> Optional.of("It has QoS 1 messages that nobody has read.");
-      case HISTORY, NOTHING -> Optional.empty();
+      case HISTORY, NOTHING ->
+          topic.partitions().getFirst().hasQos1WithoutReader()
+              ? Optional.of("It has QoS 1 messages, and no subscription.")
+              : Optional.empty();
     };
   }
 
@@ -82,8 +86,8 @@ public final class NameCheck implements Check {
             Severity.INFO,
             "Topic %s has not passed its name on to its pattern topic".formatted(topic.name()),
             why,
-            "Until it does, the pattern topic's options do not apply to it. Wait, or read its"
-                + " messages.")
+            "Until it does, the pattern topic's options do not apply to it. Wait, or have a group"
+                + " read its messages.")
         .about(topic.name());
   }
 

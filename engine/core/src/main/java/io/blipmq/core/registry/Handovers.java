@@ -15,9 +15,10 @@ import java.util.Map;
  * registry lock, which {@link #round} and the timer take.
  *
  * <p>A topic keeps its name until its readers have settled its messages, so nothing is lost or
- * reordered. The first attempt comes with its next publish: an idle topic keeps its history, and
- * expires as usual. Later attempts come once a second. The readers of a very busy topic may keep up
- * and yet never be finished, so its publishers are then paused for a moment.
+ * reordered. A look at them does not count: some subscription must still read the topic. The first
+ * attempt comes with its next publish: an idle topic keeps its history, and expires as usual. Later
+ * attempts come once a second. The readers of a very busy topic may keep up and yet never be
+ * finished, so its publishers are then paused for a moment.
  */
 public final class Handovers extends Timeout {
   /** The readers must have kept up for this many rounds before the first pause. */
@@ -117,6 +118,7 @@ public final class Handovers extends Timeout {
     TopicContents contents = partition.contents();
     if (contents == TopicContents.IN_USE
         || contents == TopicContents.UNREAD
+        || partition.hasQos1WithoutReader()
         || !partition.closeForHeir(end)) {
       return false;
     }

@@ -6,6 +6,7 @@ import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.memory.MemoryPressure;
 import io.blipmq.core.topic.memory.Share;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,7 @@ final class Backpressure {
   private final History history;
   private final PartitionMemory memory;
   private final List<PartitionReader> readers;
+  private final @Nullable NameIndex names;
   private boolean limited;
   private boolean limitedByReader;
 
@@ -56,8 +58,10 @@ final class Backpressure {
       ChunkChain chain,
       History history,
       PartitionMemory memory,
-      List<PartitionReader> readers) {
+      List<PartitionReader> readers,
+      @Nullable NameIndex names) {
     this.topic = topic;
+    this.names = names;
     this.chain = chain;
     this.history = history;
     this.memory = memory;
@@ -119,7 +123,23 @@ final class Backpressure {
     }
     slowest = Math.max(last == null ? consumed : position(last), history.firstKept());
     slowestBytes = bytesBefore(last);
+    if (last != null && topic.isPattern() && readers.stream().allMatch(Backpressure::skipsSome)) {
+      long unclaimed = firstUnclaimed();
+      if (unclaimed < slowest) {
+        slowest = unclaimed;
+        slowestBytes = Math.max(history.bytesBeforeKept(), history.bytesBefore(unclaimed));
+      }
+    }
     return fitsAfterSlowest(messages, bytes);
+  }
+
+  private static boolean skipsSome(PartitionReader reader) {
+    return reader.isPassive() || reader.matches != null;
+  }
+
+  /** The readers of some names make no room at the cost of a name that none of them reads. */
+  private long firstUnclaimed() {
+    return Objects.requireNonNull(names).firstUnclaimed(Math.max(consumed, history.firstKept()));
   }
 
   private boolean fitsAfterSlowest(int messages, long bytes) {
@@ -140,7 +160,7 @@ final class Backpressure {
   }
 
   private void noteConsumed(PartitionReader passive) {
-    if (position(passive) > consumed) {
+    if (passive.matches == null && position(passive) > consumed) {
       consumed = position(passive);
       consumedBytes = bytesRead(passive);
     }
@@ -305,6 +325,9 @@ final class Backpressure {
     }
     if (reader.isPassive()) {
       noteConsumed(reader);
+    } else if (reader.matches != null && firstUnclaimed() < position(reader)) {
+      consumed = firstUnclaimed();
+      consumedBytes = history.bytesBefore(consumed);
     } else {
       consumed = position(reader);
       consumedBytes = bytesRead(reader);

@@ -118,9 +118,25 @@ public final class NameIndex {
         List<NameMatches> wanting = byFilter.get(filters.get(f));
         for (int m = 0; wanting != null && m < wanting.size(); m++) {
           note(wanting.get(m), chain.next() + i, !journaled);
+          claim(wanting.get(m), chain.next() + i);
         }
       }
     }
+  }
+
+  /**
+   * Notes that a message has a reader, whose position holds it from now on. Requires the lock. In a
+   * topic of dead letters, the marks mean something else.
+   */
+  public void claim(NameMatches matches, long offset) {
+    if (!matches.reader.isPassive() && !partition.topic().hasDeadLetters()) {
+      partition.eviction().marks().add(offset, offset + 1);
+    }
+  }
+
+  /** Returns the first offset from this one on that no reader has claimed or read. */
+  long firstUnclaimed(long from) {
+    return partition.eviction().marks().firstUnread(from);
   }
 
   private void note(NameMatches matches, long offset, boolean memoryOnly) {

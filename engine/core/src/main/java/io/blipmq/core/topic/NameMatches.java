@@ -122,6 +122,10 @@ public final class NameMatches {
     return first == end ? NONE : Math.max(position, ranges[first]);
   }
 
+  public synchronized boolean wasNotLookedUp(long offset) {
+    return offset < known;
+  }
+
   /** Has the next match wake the reader; returns false if there is one already. */
   synchronized boolean await(long position) {
     waiting = next(position) == NONE;

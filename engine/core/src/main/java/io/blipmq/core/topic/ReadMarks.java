@@ -102,6 +102,13 @@ final class ReadMarks {
     return ranges[at + 1] - ranges[at];
   }
 
+  /** Returns the first offset from this one on that has not been read. */
+  long firstUnread(long from) {
+    long[] ranges = ranges();
+    int at = after(ranges, from);
+    return at == 0 ? from : Math.max(from, ranges[at - 1]);
+  }
+
   /** Whether all offsets from one (inclusive) to another (exclusive) have been read. */
   boolean contains(long from, long to) {
     long[] ranges = ranges();

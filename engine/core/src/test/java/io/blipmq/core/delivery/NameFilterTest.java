@@ -107,23 +107,52 @@ final class NameFilterTest {
     flood(10, Message.of("x"));
   }
 
-  @Test
-  void anIdleReaderDoesNotFillATopicThatFails() {
+  private void limitToFive() {
+    var retention = new Retention(5, 2_000, Duration.ZERO);
     engine
         .broker
         .admin()
-        .alter(
-            ALL,
-            TopicOptions.defaults()
-                .withRetention(new Retention(5, 2_000, Duration.ZERO), WhenFull.FAIL));
-    Reader reader = engine.setReader("session", "ev/a");
+        .alter(ALL, TopicOptions.defaults().withRetention(retention, WhenFull.FAIL));
+  }
 
-    flood(100, Message.of("x"));
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anIdleReaderDoesNotFillATopicThatFails(boolean othersReadAll) {
+    limitToFive();
+    Reader reader = engine.setReader("session", "ev/a");
+    Reader others = engine.reader(othersReadAll ? ALL : "ev/other/#", SubscribeOptions.group("g"));
+
+    for (int i = 0; i < 100; i++) {
+      flood(1, Message.of("x"));
+      others.ackAll(others.poll());
+    }
     engine.publish("ev/a", "own");
     flood(4, Message.of("x"));
+    others.ackAll(others.poll());
 
     assertThat(engine.publish("ev/b", "x").refusal).isEqualTo(ErrorCode.QUEUE_FULL);
     assertThat(reader.texts()).containsExactly("own");
+  }
+
+  @Test
+  void aTopicThatFailsKeepsTheNamesThatNobodyReadsYet() {
+    limitToFive();
+    Reader orders = engine.reader("ev/orders", SubscribeOptions.group("g"));
+    engine.reader("ev/status", SubscribeOptions.unnamed()).close();
+    engine.publish("ev/invoices", "unread");
+    for (int i = 0; i < 4; i++) {
+      engine.publish("ev/orders", "x").confirmed();
+      orders.ackAll(orders.poll());
+    }
+    assertThat(engine.publish("ev/orders", "x").refusal).isEqualTo(ErrorCode.QUEUE_FULL);
+
+    engine = engine.restart();
+    assertThat(engine.publish("ev/orders", "x").refusal).isEqualTo(ErrorCode.QUEUE_FULL);
+    assertThat(engine.reader("ev/invoices", SubscribeOptions.group("g")).texts())
+        .containsExactly("unread");
+    for (int i = 0; i < 5; i++) {
+      engine.publish("ev/orders", "x").confirmed();
+    }
   }
 
   @ParameterizedTest

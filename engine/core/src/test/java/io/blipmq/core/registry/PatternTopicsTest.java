@@ -7,6 +7,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
@@ -183,6 +184,20 @@ final class PatternTopicsTest {
     assertThat(engine.publish("orders/1", "b").confirmed().offset()).isEqualTo(1_000_000_000);
 
     assertThat(engine.broker.topicNames()).containsExactly(ALL);
+  }
+
+  @Test
+  void aLookAtItsMessagesDoesNotEndATopic() {
+    engine.publish("orders/1", "a");
+    declare(ALL);
+    engine.publish("orders/1", "b");
+    Reader look =
+        engine.reader("orders/1", SubscribeOptions.unnamed().from(StartPosition.earliest()));
+    finish(look);
+    look.close();
+    engine.advance(Duration.ofSeconds(5));
+
+    assertThat(finish(group(ALL))).containsExactly("orders/1=a", "orders/1=b");
   }
 
   @Test
