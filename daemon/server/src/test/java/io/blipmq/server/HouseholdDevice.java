@@ -23,21 +23,33 @@ final class HouseholdDevice implements AutoCloseable {
 
   private final Socket socket;
   private final DataInputStream in;
+  private final byte[] takenId = new byte[2];
 
   /** Connects, with a will and without a keep alive. */
   HouseholdDevice(int port, String id, int expirySeconds) throws IOException {
+    this(port, id, expirySeconds, new byte[0]);
+  }
+
+  private HouseholdDevice(int port, String id, int expirySeconds, byte[] properties)
+      throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
     in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     byte[] header =
-        ByteBuffer.allocate(10)
-            .put(new byte[] {5, 0x04, 0, 0, 5, 0x11})
+        ByteBuffer.allocate(10 + properties.length)
+            .put(new byte[] {5, 0x04, 0, 0, (byte) (5 + properties.length), 0x11})
             .putInt(expirySeconds)
+            .put(properties)
             .array();
     send(0x10, text("MQTT"), header, text(id), NO_PROPERTIES, text("gone/" + id), text("offline"));
     byte[] connack = expect(0x20);
     assertThat(connack[1]).as("CONNACK of " + id).isZero();
     sessionPresent = connack[0] == 1;
+  }
+
+  /** Connects to a session that never expires, with a Receive Maximum of 1. */
+  static HouseholdDevice oneAtATime(int port, String id) throws IOException {
+    return new HouseholdDevice(port, id, FOREVER, new byte[] {0x21, 0, 1});
   }
 
   void subscribe(String filter, int qos) throws IOException {
@@ -65,6 +77,21 @@ final class HouseholdDevice implements AutoCloseable {
     }
     send(0xC0);
     expect(0xD0);
+  }
+
+  /** Reads a message of QoS 1 without acknowledging it, and returns {@code topic=payload}. */
+  String take() throws IOException {
+    assertThat(in.readUnsignedByte() & 0xF6).as("a PUBLISH of QoS 1").isEqualTo(0x32);
+    ByteBuffer body = ByteBuffer.wrap(body());
+    byte[] topic = new byte[body.getShort()];
+    int propertyBytes = body.get(topic).get(takenId).get();
+    body.position(body.position() + propertyBytes);
+    return new String(topic, StandardCharsets.UTF_8) + "=" + StandardCharsets.UTF_8.decode(body);
+  }
+
+  /** Acknowledges the message that was taken last. */
+  void acknowledge() throws IOException {
+    send(0x40, takenId);
   }
 
   /** Passes over messages of QoS 0. */
