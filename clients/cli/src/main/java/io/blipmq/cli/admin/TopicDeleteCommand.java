@@ -15,8 +15,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     sortOptions = false,
     name = "delete",
-    description = "Deletes a topic with its messages and groups.",
+    description = "Deletes a topic with its messages.",
     footer = {
+      "",
+      "The topic's groups are deleted too, but those of a pattern topic remain.",
       "",
       "Does not ask for confirmation. Publishing to the same name again creates a new",
       "topic.",
