@@ -64,6 +64,44 @@ final class PatternTopicCommandsIT {
   }
 
   @Test
+  void creatingAPatternReportsTheTopicsThatItTakesOver() {
+    for (int i = 1; i <= 5; i++) {
+      out("pub orders/" + i + " a");
+    }
+    String create = "topics create orders/# --partitions 2 --retain-age 30d";
+
+    assertThat(out(create + " --dry-run"))
+        .startsWith("topic orders/# would take over 5 automatic topics (orders/1, orders/2, ")
+        .contains("orders/3, ...)", "loses its settled history", "topics alter NAME");
+    assertThat(names(out("topics --json"))).doesNotContain("orders/#");
+    out("topics alter orders/1 --retain-age 30d");
+    assertThat(out(create + " --dry-run --json")).contains("\"automatic\":4");
+
+    Run created = run(0, create, "");
+    assertThat(created.outText()).isEmpty();
+    assertThat(created.errText())
+        .hasLineCount(1)
+        .startsWith("blipmq: topic orders/# takes over 4 automatic topics (orders/2, ");
+    assertThat(run(0, "topics create other/#", "").errText()).isEmpty();
+    assertThat(out("topics create plain --dry-run")).endsWith(" 0 automatic topics\n");
+    assertThat(run(1, "topics create orders/# --dry-run", "").errText())
+        .contains("different options");
+  }
+
+  @Test
+  void aPatternIsCreatedEvenIfItsPreviewFails() {
+    out("pub orders/1 a");
+    // Only the HTTP request uses TLS, which the port lacks.
+    Run run = Run.connecting(_ -> served.connect());
+
+    assertThat(run.exit("topics", "create", "orders/#", "--tls", "--addr", served.address()))
+        .isZero();
+
+    assertThat(run.errText()).isEmpty();
+    assertThat(names(out("topics --json"))).contains("orders/#");
+  }
+
+  @Test
   void theJournalToolsShowNames(@TempDir Path folder) throws Exception {
     try (BlipMQ old = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
       old.topics().create("orders/#", TopicOptions.defaults());

@@ -163,7 +163,9 @@ final class StoredPatternTopicIT {
           blip.publish(name, message("refused").build());
           next(billing).reject();
         }
-        await().until(() -> blip.admin().countDeadLetters(ALL, "billing", DeadLetterSelection.all()) == 2);
+        await()
+            .until(() ->
+                blip.admin().countDeadLetters(ALL, "billing", DeadLetterSelection.all()) == 2);
       }
       blip.topics().alterGroup(ALL, "billing", GroupSettings.unchanged().withOrderByName(true));
       blip.publish("orders/3", message("start").build());
