@@ -48,20 +48,22 @@ public final class FollowedKeys {
   }
 
   public void read(LogRecord record) {
-    if (record instanceof LogRecord.TablePut put && put.table().equals(BrokerTables.API_KEYS)) {
-      names.add(put.key());
-    } else if (record instanceof LogRecord.TableRemoved removed
-        && removed.table().equals(BrokerTables.API_KEYS)) {
-      names.remove(removed.key());
-    } else if (record instanceof LogRecord.TablePut put && put.table().equals(BanList.TABLE)) {
-      bans.put(put.key(), BanList.decode(put.key(), put.value()));
-      changed.add(put.key());
-    } else if (record instanceof LogRecord.TableRemoved removed
-        && removed.table().equals(BanList.TABLE)) {
-      bans.remove(removed.key());
-      changed.add(removed.key());
-    } else {
-      return;
+    switch (record) {
+      case LogRecord.TablePut put when put.table().equals(BrokerTables.API_KEYS) ->
+          names.add(put.key());
+      case LogRecord.TableRemoved removed when removed.table().equals(BrokerTables.API_KEYS) ->
+          names.remove(removed.key());
+      case LogRecord.TablePut put when put.table().equals(BanList.TABLE) -> {
+        bans.put(put.key(), BanList.decode(put.key(), put.value()));
+        changed.add(put.key());
+      }
+      case LogRecord.TableRemoved removed when removed.table().equals(BanList.TABLE) -> {
+        bans.remove(removed.key());
+        changed.add(removed.key());
+      }
+      default -> {
+        return;
+      }
     }
     if (current) {
       apply();

@@ -3,6 +3,7 @@ package io.blipmq.journal.format;
 import io.blipmq.api.internal.Patterns;
 import io.blipmq.core.port.LogRecord;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -64,7 +65,7 @@ public final class RecordTail {
     if (settle.notBeforeMillis() != 0) {
       tags.put(NOT_BEFORE, Long.toString(settle.notBeforeMillis()));
     }
-    return tags;
+    return Collections.unmodifiableMap(tags);
   }
 
   /** Reads the rest of a settlement, and returns the whole record. */
