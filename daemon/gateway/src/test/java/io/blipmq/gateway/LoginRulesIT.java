@@ -409,6 +409,32 @@ final class LoginRulesIT {
     assertThat(stored()).hasSize(1);
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"BANNED", "ADMINISTRATOR"})
+  void theWaitingMessagesOfAClosedPublisherAreReportedAsDropped(Cause cause) throws IOException {
+    start(BYTE_A_SECOND);
+    String publish = packet(0x30, field("t") + LARGE);
+    Socket device = socket(mqttConnect("c", 0) + publish);
+    awaitStored(1);
+    write(device, publish.repeat(2));
+    await().until(() -> connections().contains("has reached its limit"));
+
+    if (cause == Cause.BANNED) {
+      ban();
+    } else {
+      http.send("DELETE", "/api/v1/connections?client=c", "", OPERATOR).expect(200);
+    }
+
+    await()
+        .untilAsserted(() ->
+            assertThat(server.gateway().stats().incidents().counts())
+                .filteredOn(one -> one.action() == Incidents.Action.DROPPED && one.cause() == cause)
+                .extracting(Incidents.Count::example)
+                .singleElement()
+                .asString()
+                .endsWith("discarded at least 210 bytes"));
+  }
+
   @Test
   void aBanOfTheListenersOwnLoginLeavesClientsWithKeysAlone() throws IOException {
     start(LoginPolicy.NONE);

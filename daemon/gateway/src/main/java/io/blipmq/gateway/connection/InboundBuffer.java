@@ -43,6 +43,11 @@ final class InboundBuffer {
     this.begun = begun;
     this.held = outbound.received(this::heldBytes);
     this.input = outbound.input();
+    input.measureWith(this::unhandledBytes);
+  }
+
+  private long unhandledBytes() {
+    return waiting.stream().mapToLong(ByteBuf::readableBytes).sum();
   }
 
   private long heldBytes() {

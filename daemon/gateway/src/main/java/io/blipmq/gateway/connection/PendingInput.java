@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.internal.Plural;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +34,9 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
 
   private final Channel channel;
   private boolean pending;
+  private boolean gaveUp;
   private Runnable resume = () -> {};
+  private LongSupplier unhandledBytes = () -> 0;
   private List<Runnable> waiting = List.of();
   private @Nullable Future<?> deadline;
 
@@ -74,6 +78,26 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
     resume = action;
   }
 
+  /** Sets the source of the number of bytes that were read, but not yet handled. */
+  void measureWith(LongSupplier bytes) {
+    unhandledBytes = bytes;
+  }
+
+  /** Reports the input that the end of a connection discards, unless it is reported already. */
+  void reportDiscarded() {
+    if (!gaveUp && unhandledBytes.getAsLong() > 0) {
+      Cause cause = ClientConnection.of(channel).closingCause().orElse(Cause.CLOSED);
+      dropped(cause, "the connection ended before its last requests were handled");
+    }
+  }
+
+  /** The size is a minimum, because the socket may hold more input. */
+  private void dropped(Cause cause, String why) {
+    long bytes = unhandledBytes.getAsLong();
+    String size = bytes == 0 ? "" : "; discarded at least " + Plural.plain(bytes, "byte");
+    ClientConnection.of(channel).dropped(cause, why + size);
+  }
+
   /** Runs an action when nothing is pending: at once if possible, at the latest in 30 seconds. */
   public void whenHandled(Runnable action) {
     if (!pending || !channel.isOpen()) {
@@ -96,12 +120,12 @@ public final class PendingInput extends ChannelInboundHandlerAdapter {
 
   private void giveUp() {
     if (!waiting.isEmpty()) {
-      ClientConnection.of(channel)
-          .dropped(
-              Cause.TIMEOUT,
-              "the client disconnected, and its last requests could not be handled within "
-                  + PATIENCE_SECONDS
-                  + " seconds");
+      gaveUp = true;
+      dropped(
+          Cause.TIMEOUT,
+          "the client disconnected, and its last requests could not be handled within "
+              + PATIENCE_SECONDS
+              + " seconds");
       runWaiting();
     }
   }

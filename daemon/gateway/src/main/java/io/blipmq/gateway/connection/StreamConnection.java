@@ -450,6 +450,7 @@ public abstract class StreamConnection extends Connection {
     }
     if (throttle != null) {
       throttle.stop();
+      outbound.input().reportDiscarded();
     }
     inbound.release();
     outbound.discard();

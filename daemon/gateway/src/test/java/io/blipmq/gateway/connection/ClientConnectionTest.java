@@ -7,6 +7,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -23,6 +24,26 @@ final class ClientConnectionTest {
     channel.finishAndReleaseAll();
     assertThat(incidents.counts()).hasSize(1);
     return incidents.counts().getFirst().cause();
+  }
+
+  @Test
+  void inputThatOutlastsItsClientIsReportedOnceWithItsSize() {
+    Incidents incidents = new Incidents(() -> 0);
+    EmbeddedChannel channel = new EmbeddedChannel();
+    channel.freezeTime();
+    ClientConnection.of(channel).reportTo(incidents);
+    PendingInput input = PendingInput.of(channel);
+    input.measureWith(() -> 700);
+    input.pending(true);
+    input.whenHandled(input::reportDiscarded);
+
+    channel.advanceTimeBy(30, TimeUnit.SECONDS);
+    channel.runPendingTasks();
+    channel.finishAndReleaseAll();
+
+    assertThat(incidents.counts()).hasSize(1);
+    assertThat(incidents.counts().getFirst().example())
+        .endsWith("within 30 seconds; discarded at least 700 bytes");
   }
 
   @Test
