@@ -48,9 +48,7 @@ public record Audit(Supplier<Broker> broker) {
     Map<String, Object> pairs = new LinkedHashMap<>();
     pairs.put("principal", by.principal().name());
     pairs.put("peer", by.address());
-    pairs.put("action", action);
-    pairs.put("target", target);
-    pairs.putAll(sorted);
+    pairs.putAll(event.logFields());
     pairs.putAll(outcome);
     LOG.infoPairs("event=audit", pairs);
     JsonWriter json = new JsonWriter().beginObject();

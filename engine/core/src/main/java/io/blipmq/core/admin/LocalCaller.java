@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The callers in the broker's own process, which may do everything. */
@@ -54,9 +53,7 @@ public enum LocalCaller implements Caller {
     if (this == PROGRAM) {
       Map<String, Object> pairs = new LinkedHashMap<>();
       pairs.put("principal", "embedded");
-      pairs.put("action", event.action());
-      pairs.put("target", event.target());
-      pairs.putAll(new TreeMap<>(event.detail()));
+      pairs.putAll(event.logFields());
       pairs.put("outcome", failure == null ? "done" : "failed");
       LOG.infoPairs("event=audit", pairs);
     }
