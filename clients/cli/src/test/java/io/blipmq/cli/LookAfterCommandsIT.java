@@ -156,6 +156,27 @@ final class LookAfterCommandsIT {
   }
 
   @Test
+  void theListOfKeysShowsLimitsOnceAKeyHasOne() {
+    assertThat(run("keys")).doesNotContain("limits");
+    run("keys add d8 --publish t --max-messages-per-second 10 --max-connections 2");
+
+    assertThat(run("keys")).contains("limits", " messages/s=10,connections=2");
+  }
+
+  @Test
+  void aBanThatClosesNothingSaysSoInAPipe() {
+    ConnectOptions options = ConnectOptions.to("127.0.0.1:" + server.port()).withApiKey("root");
+    try (BlipMQ client = BlipMQ.connect(options)) {
+      assertThat(client.admin().bans().add("claim:tenat=acme", "").replaced()).isFalse();
+    }
+    Run again = as("root");
+
+    assertThat(again.exit("bans", "add", "claim:tenat=acme")).isZero();
+    assertThat(again.errText())
+        .contains("banned claim:tenat=acme, replacing its earlier ban; closed 0 connections");
+  }
+
+  @Test
   void connectionsAreShownAndClosed() throws InterruptedException {
     ConnectOptions options = ConnectOptions.to("127.0.0.1:" + server.port()).withApiKey("root");
     try (BlipMQ client = BlipMQ.connect(options)) {

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.AddedBan;
 import io.blipmq.api.Ban;
 import io.blipmq.api.Bans;
 import io.blipmq.wire.Operations;
@@ -10,12 +11,12 @@ import java.util.Optional;
 /** The bans of a remote broker. Any thread that may wait. */
 record RemoteBans(RemoteAdmin admin) implements Bans {
   @Override
-  public Ban add(String login, String reason) {
+  public AddedBan add(String login, String reason) {
     return admin.call(Operations.ADD_BAN, login, Optional.empty(), reason);
   }
 
   @Override
-  public Ban add(String login, Duration duration, String reason) {
+  public AddedBan add(String login, Duration duration, String reason) {
     return admin.call(Operations.ADD_BAN, login, Optional.of(duration), reason);
   }
 

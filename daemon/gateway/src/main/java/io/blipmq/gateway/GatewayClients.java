@@ -26,6 +26,11 @@ record GatewayClients(Broker broker, Connections open, MqttAdministration mqtt)
   }
 
   @Override
+  public int countOf(String login) {
+    return (int) open.all().stream().filter(one -> one.principal().isKnownAs(login)).count();
+  }
+
+  @Override
   public void close(List<ConnectionInfo> connections) {
     Set<Long> ids = connections.stream().map(ConnectionInfo::id).collect(toSet());
     open.all().stream().filter(one -> ids.contains(one.id())).forEach(ClientConnection::close);

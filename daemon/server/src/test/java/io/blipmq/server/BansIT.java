@@ -6,6 +6,10 @@ import static io.blipmq.server.JwtClients.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.blipmq.server.config.Passwords;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.jwt.TokenProvider;
@@ -24,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /** Bans and the fields of each kind of login, in a daemon. */
@@ -151,7 +156,10 @@ final class BansIT {
     RawClient first = device("a", listed, "", ACCEPTED);
     RawClient other = device("b", token("b", "'org':{'sites':['s1']},'x':'s2'"), "", ACCEPTED);
 
-    root.call(200, "PUT", ban("claim:org.sites=s2"), "");
+    assertThat(root.call(200, "PUT", ban("claim:org.site=s2"), "").toString())
+        .endsWith("\"closed\":0,\"replaced\":false}");
+    assertThat(root.call(200, "PUT", ban("claim:org.sites=s2"), "").toString())
+        .endsWith("\"closed\":1,\"replaced\":false}");
     first.readToEnd();
     device("a", listed, "", BANNED);
     device("c", token("c", "'org':{'sites':'s2'}"), "", BANNED);
@@ -183,12 +191,34 @@ final class BansIT {
   }
 
   @Test
+  void theAuditOfAClosedConnectionNamesTheOperator() throws Exception {
+    device("pump", token("pump", ""), "", ACCEPTED);
+    Logger log = (Logger) LoggerFactory.getLogger("io.blipmq.gateway.connection.Audit");
+    var appender = new ListAppender<ILoggingEvent>();
+    log.setLevel(Level.INFO);
+    log.addAppender(appender);
+    appender.start();
+    try {
+      root.call(200, "DELETE", "connections?client=pump", "");
+    } finally {
+      log.detachAppender(appender);
+      log.setLevel(null);
+    }
+
+    assertThat(appender.list)
+        .flatExtracting(ILoggingEvent::getKeyValuePairs)
+        .extracting(pair -> pair.key + "=" + pair.value)
+        .contains("principal=key-1", "target_principal=" + subject("pump"))
+        .anyMatch(pair -> pair.startsWith("target_peer="));
+  }
+
+  @Test
   void aKeyWithoutANameCannotBeBanned() throws Exception {
     String body = "{\"name\":\"key-b\",\"manage\":true}";
     var other =
         new ApiClient(server.port(), root.call(200, "POST", "keys", body).path("key").asString());
 
-    assertThat(other.call(409, "PUT", ban("key-1"), "").toString()).contains("[[auth.keys]]");
+    assertThat(other.call(409, "PUT", ban("key-1"), "").toString()).contains("[[auth.key]]");
     root.call(200, "PUT", ban("key-b"), "");
   }
 
@@ -216,7 +246,8 @@ final class BansIT {
     for (String login : List.of("anna", "user:bob", "cert:d1", "jwt:https://other.example#a")) {
       root.call(400, "PUT", ban(login), "");
     }
-    root.call(400, "PUT", ban("sensor") + "?duration_ms=0", "");
+    assertThat(root.call(400, "PUT", ban("sensor") + "?duration_ms=0", "").toString())
+        .contains("a ban for 0s;");
     var sensor = new ApiClient(server.port(), "sensor-key");
     sensor.call(403, "PUT", ban("user:anna"), "");
     sensor.call(403, "GET", "bans", "");

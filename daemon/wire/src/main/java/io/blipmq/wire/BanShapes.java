@@ -1,9 +1,12 @@
 package io.blipmq.wire;
 
 import static io.blipmq.wire.Property.duration;
+import static io.blipmq.wire.Property.flag;
+import static io.blipmq.wire.Property.integer;
 import static io.blipmq.wire.Property.text;
 import static io.blipmq.wire.Property.time;
 
+import io.blipmq.api.AddedBan;
 import io.blipmq.api.Ban;
 import io.blipmq.api.Bans;
 import java.time.Duration;
@@ -23,9 +26,16 @@ public final class BanShapes {
               f.field(time("until_ms", "until").optional(), Ban::until),
               f.field(REASON, Ban::reason)));
 
+  static final Shape<AddedBan> ADDED =
+      Shape.of(f ->
+          new AddedBan(
+              f.field(BAN, AddedBan::ban),
+              f.field(integer("closed"), AddedBan::closedConnections),
+              f.field(flag("replaced"), AddedBan::replaced)));
+
   private BanShapes() {}
 
-  static Ban add(Bans bans, String login, Optional<Duration> duration, String reason) {
+  static AddedBan add(Bans bans, String login, Optional<Duration> duration, String reason) {
     return duration.isPresent() ? bans.add(login, duration.get(), reason) : bans.add(login, reason);
   }
 }

@@ -41,6 +41,7 @@ import static io.blipmq.wire.Results.SCHEDULE_STATUS;
 import static io.blipmq.wire.Results.SEEK_PLAN;
 import static io.blipmq.wire.Results.SNAPSHOT;
 
+import io.blipmq.api.AddedBan;
 import io.blipmq.api.Admin;
 import io.blipmq.api.Ban;
 import io.blipmq.api.Bans;
@@ -226,7 +227,7 @@ public final class Operations {
 
   private static final Table<Bans> BANS = new Table<>(ALL, on -> on.admin().bans());
 
-  public static final Operation<Ban> ADD_BAN =
+  public static final Operation<AddedBan> ADD_BAN =
       BANS.at(HttpRoute.of("PUT", "bans/{login}", 200, MANAGE))
           .add(
               "bans.add",
@@ -234,7 +235,7 @@ public final class Operations {
               BanShapes.DURATION,
               BanShapes.REASON,
               BanShapes::add,
-              BanShapes.BAN);
+              BanShapes.ADDED);
   public static final Operation<Boolean> REMOVE_BAN =
       BANS.at(HttpRoute.of("DELETE", "bans/{login}", 204, MANAGE).orMissing("%s is not banned"))
           .add("bans.remove", BanShapes.LOGIN, Bans::remove, CHANGED);

@@ -21,10 +21,10 @@ public interface Bans {
    * @throws BlipException.Conflict if the ban would cover the caller or the last API key that may
    *     manage, or while a node of the cluster runs a release without bans
    */
-  Ban add(String login, String reason);
+  AddedBan add(String login, String reason);
 
   /** Like {@link #add(String, String)}, for a time from 1 millisecond to 100 years. */
-  Ban add(String login, Duration duration, String reason);
+  AddedBan add(String login, Duration duration, String reason);
 
   /**
    * Lifts a ban.

@@ -76,7 +76,7 @@ final class LoginRulesSystemTest {
       try (BlipMQ operator = connect(port, OPERATOR);
           BlipMQ bad = connect(port, "bad")) {
         bad.topic("t").publish("x");
-        Ban ban = operator.admin().bans().add("bad", Duration.ofDays(1), "floods");
+        Ban ban = operator.admin().bans().add("bad", Duration.ofDays(1), "floods").ban();
         assertThat(operator.admin().bans().list("", 10)).containsExactly(ban);
         await().until(() -> !ask(port, OPERATOR, "connections", "").body().contains("\"bad\""));
       }
@@ -92,7 +92,7 @@ final class LoginRulesSystemTest {
           .hasMessageContaining("bad is banned until");
       try (BlipMQ operator = connect(next, OPERATOR)) {
         // A node is down, and the new leader must know without it that all nodes keep bans.
-        assertThat(operator.admin().bans().add("one", "").until()).isEmpty();
+        assertThat(operator.admin().bans().add("one", "").ban().until()).isEmpty();
         assertThat(operator.admin().bans().remove("bad")).isTrue();
       }
       assertThat(ask(next, "bad", MESSAGES, "x").status()).isEqualTo(200);

@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
@@ -63,6 +64,8 @@ public final class BansCommand implements Callable<Integer> {
       description = "Bans a login, and closes its connections. Its sessions keep their messages.",
       footer = {
         "",
+        "A new ban replaces the login's earlier ban, with its duration and reason.",
+        "",
         "Examples:",
         "  blipmq bans add cert:pump-7 --for 1h --reason flooding",
         "  blipmq bans add claim:tenant=acme"
@@ -89,7 +92,16 @@ public final class BansCommand implements Callable<Integer> {
     }
     JsonNode ban = blipmq.api().send("PUT", HttpApi.query(HttpApi.path(BANS, login), query));
     String until = ban.has("until") ? " until " + ban.path("until").asString() : "";
-    blipmq.found(ban, false, "banned " + login + until);
+    String replaced = ban.path("replaced").asBoolean() ? ", replacing its earlier ban" : "";
+    long closed = ban.path("closed").asLong();
+    String words =
+        "banned " + login + until + replaced + "; closed " + Plural.of(closed, "connection");
+    if (closed == 0 && !blipmq.json()) {
+      // The broker cannot check a subject or a claim, so this is the only sign of a typo.
+      blipmq.warn(words);
+    } else {
+      blipmq.found(ban, false, words);
+    }
     return ExitCode.OK;
   }
 

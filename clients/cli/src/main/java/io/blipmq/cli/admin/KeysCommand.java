@@ -6,8 +6,11 @@ import io.blipmq.cli.command.Listing;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -45,19 +48,37 @@ public final class KeysCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var listing = new Listing(blipmq, "name", "publish", "subscribe", "watch", "manage", "from");
-    for (JsonNode each : blipmq.api().list(KEYS, HttpApi.path(KEYS))) {
-      listing.add(
-          each,
-          each.path("name").asString(),
-          patterns(each.path("publish")),
-          patterns(each.path("subscribe")),
-          each.path("watch").asBoolean() || each.path("manage").asBoolean() ? "yes" : "no",
-          each.path("manage").asBoolean() ? "yes" : "no",
-          each.path("configured").asBoolean() ? "configuration" : "added");
+    List<JsonNode> keys = new ArrayList<>();
+    blipmq.api().list(KEYS, HttpApi.path(KEYS)).forEach(keys::add);
+    String[] heads = {"name", "publish", "subscribe", "watch", "manage", "from", "limits"};
+    boolean limited = keys.stream().anyMatch(each -> !limits(each).equals("-"));
+    int columns = limited ? heads.length : heads.length - 1;
+    var listing = new Listing(blipmq, Arrays.copyOf(heads, columns));
+    for (JsonNode each : keys) {
+      Object[] cells = {
+        each.path("name").asString(),
+        patterns(each.path("publish")),
+        patterns(each.path("subscribe")),
+        each.path("watch").asBoolean() || each.path("manage").asBoolean() ? "yes" : "no",
+        each.path("manage").asBoolean() ? "yes" : "no",
+        each.path("configured").asBoolean() ? "configuration" : "added",
+        limits(each)
+      };
+      listing.add(each, Arrays.copyOf(cells, columns));
     }
     listing.finish("no API keys: anyone can publish and read");
     return ExitCode.OK;
+  }
+
+  private static String limits(JsonNode key) {
+    StringJoiner all = new StringJoiner(",").setEmptyValue("-");
+    for (String name : List.of("messages_per_second", "bytes_per_second", "connections")) {
+      long limit = key.path("max_" + name).asLong(0);
+      if (limit > 0) {
+        all.add(name.replace("_per_second", "/s") + "=" + limit);
+      }
+    }
+    return all.toString();
   }
 
   private static String patterns(JsonNode list) {

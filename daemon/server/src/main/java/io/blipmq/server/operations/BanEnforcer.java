@@ -53,7 +53,7 @@ public final class BanEnforcer implements BanList.Enforcer {
       throw new BlipException.Conflict(
           login
               + " is only a place in auth.allowed_api_keys, so its ban would pass to another key"
-              + " when that list changes; remove the key there, or name it in an [[auth.keys]]"
+              + " when that list changes; remove the key there, or name it in an [[auth.key]]"
               + " table, and restart the broker");
     }
     if (keys.isLastAdministrator(found.get())) {

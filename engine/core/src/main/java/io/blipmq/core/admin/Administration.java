@@ -369,7 +369,7 @@ public final class Administration
 
   @Override
   public Bans bans() {
-    return new BanAdministration(registry, caller);
+    return new BanAdministration(registry, connected().directory(), caller);
   }
 
   /** Returns the operations on retained messages, sessions, connections and keys. */

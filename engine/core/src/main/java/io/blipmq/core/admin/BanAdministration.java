@@ -1,8 +1,10 @@
 package io.blipmq.core.admin;
 
+import io.blipmq.api.AddedBan;
 import io.blipmq.api.Ban;
 import io.blipmq.api.Bans;
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Units;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.ClusterLevel;
 import io.blipmq.core.registry.RecordedFuture;
@@ -18,7 +20,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The operations on bans, for one caller. Any thread that may wait for the log. */
-record BanAdministration(Registry registry, Caller caller) implements Bans {
+record BanAdministration(Registry registry, ClientDirectory directory, Caller caller)
+    implements Bans {
   private static final Pattern LOGIN =
       Pattern.compile("[A-Za-z0-9._-]{1,64}|(user|cert):.+|jwt:[^#]+#.+|claim:[^=]+=.+");
   private static final int MAX_LOGIN_CHARS = 1_024;
@@ -27,22 +30,23 @@ record BanAdministration(Registry registry, Caller caller) implements Bans {
   private static final int MAX_PAGE = 2_000;
 
   @Override
-  public Ban add(String login, String reason) {
+  public AddedBan add(String login, String reason) {
     return ban(login, Optional.empty(), reason);
   }
 
   @Override
-  public Ban add(String login, Duration duration, String reason) {
+  public AddedBan add(String login, Duration duration, String reason) {
     return ban(login, Optional.of(duration), reason);
   }
 
-  private Ban ban(String login, Optional<Duration> duration, String reason) {
+  private AddedBan ban(String login, Optional<Duration> duration, String reason) {
     begin();
     check(login, reason);
     duration.ifPresent(BanAdministration::check);
     ClusterLevel.require(registry, "a ban");
     Instant now = now();
     var ban = new Ban(login, now, duration.map(time -> now.plusMillis(time.toMillis())), reason);
+    int covered = directory.countOf(login);
     var recorded = new RecordedFuture();
     Optional<Ban> before;
     synchronized (bans()) {
@@ -55,7 +59,7 @@ record BanAdministration(Registry registry, Caller caller) implements Bans {
         new HashMap<>(reason.isEmpty() ? Map.of() : Map.of("note", reason));
     ban.until().ifPresent(until -> detail.put("until", until.toString()));
     finish(recorded, new AuditEvent("ban.added", login, detail), before, Optional.of(ban));
-    return ban;
+    return new AddedBan(ban, covered, before.filter(one -> one.holdsAt(now)).isPresent());
   }
 
   private static void check(String login, String reason) {
@@ -74,7 +78,8 @@ record BanAdministration(Registry registry, Caller caller) implements Bans {
   private static void check(Duration duration) {
     if (duration.compareTo(Duration.ofMillis(1)) < 0 || duration.compareTo(MAX_DURATION) > 0) {
       throw new BlipException.InvalidRequest(
-          "a ban for " + duration + "; use 1 millisecond to 100 years, or no duration");
+          "a ban for %s; use 1 millisecond to 100 years, or no duration"
+              .formatted(Units.text(duration)));
     }
   }
 

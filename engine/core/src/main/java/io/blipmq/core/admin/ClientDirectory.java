@@ -16,6 +16,11 @@ public interface ClientDirectory {
     return Stream.empty();
   }
 
+  /** Returns how many connections a ban of this login covers. */
+  default int countOf(String login) {
+    return 0;
+  }
+
   /** Closes the connections that are still open. */
   default void close(List<ConnectionInfo> connections) {}
 

@@ -90,7 +90,8 @@ record ConnectionAdministration(
     if (all.size() > 1) {
       String some = String.join(", ", all.subList(0, Math.min(all.size(), MAX_NAMED)));
       throw new BlipException.Conflict(
-          "%d logins use the client ID %s; name the principal, such as: %s"
+          ("%d logins use the client ID %s; name the principal (--principal on the command line),"
+                  + " such as: %s")
               .formatted(all.size(), client, some));
     }
   }

@@ -41,8 +41,8 @@ final class BansTest {
   @Test
   void aBanForATimeEndsAndIsRemoved() {
     engine.publish("t", Engine.qos0("starts the maintenance"));
-    Ban lasting = waiting(() -> bans.add("user:anna", "floods"));
-    Ban brief = waiting(() -> bans.add("claim:tenant=acme", Duration.ofSeconds(5), ""));
+    Ban lasting = waiting(() -> bans.add("user:anna", "floods")).ban();
+    Ban brief = waiting(() -> bans.add("claim:tenant=acme", Duration.ofSeconds(5), "")).ban();
     engine.advance(Duration.ofSeconds(4));
     assertThat(bans.list("", 10)).containsExactly(brief, lasting);
 
@@ -55,7 +55,7 @@ final class BansTest {
 
   @Test
   void aChangeThatTheLogRefusesIsUndone() {
-    Ban kept = waiting(() -> bans.add("user:anna", ""));
+    Ban kept = waiting(() -> bans.add("user:anna", "")).ban();
     List<String> changes = new ArrayList<>();
     engine
         .broker
