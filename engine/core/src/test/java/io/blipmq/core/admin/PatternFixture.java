@@ -14,6 +14,7 @@ import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.delivery.Disposition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,7 @@ abstract class PatternFixture {
         CompletableFuture.supplyAsync(() -> operation.apply(admin), Thread::startVirtualThread);
     while (!result.isDone()) {
       engine.settle();
-      Thread.yield();
+      LockSupport.parkNanos(100_000);
     }
     engine.settle();
     return result.join();
