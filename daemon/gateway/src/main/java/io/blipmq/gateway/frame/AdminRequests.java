@@ -159,12 +159,11 @@ final class AdminRequests {
 
   private ServerFrame patternOf(Tags in) {
     String name = TopicName.check(in.knowing().require(PatternCall.TOPIC));
-    boolean permitted = connection.access().principal().permissions().mayPublish(name);
+
     return new ServerFrame.Result(
         true,
-        connection.services().broker().findPatternOf(name).stream()
-            .filter(topic -> permitted)
-            .map(topic -> Tags.NONE.with(PatternCall.PATTERN, topic.name()))
+        connection.checkedBroker().patternToPublish(name).stream()
+            .map(pattern -> Tags.NONE.with(PatternCall.PATTERN, pattern))
             .toList());
   }
 

@@ -78,6 +78,12 @@ public final class BrokerAccess {
     return registry.topicUnlessLight(topic);
   }
 
+  /** Returns the pattern topic that stores a name, if the caller may publish to that name. */
+  public Optional<String> patternToPublish(String name) {
+    return Optional.ofNullable(caller.mayPublish(name) ? registry.topics().patternOf(name) : null)
+        .map(BrokerTopic::name);
+  }
+
   LightTopics lightTopics() {
     return registry.topics().light();
   }
