@@ -30,9 +30,9 @@ expect "the order that the session has kept" boots "$(eval "$device -C 1 -W 60")
 
 expect "the sender" 'jwt:http://127.0.0.1:9400#acme' "$(sh -ec "$(snippet $page blip-sender)")"
 
-began=$(date +%s%3N)
+flood_began=$(date +%s%3N)
 sh -ec "$(snippet $page 'seq 300')" >/dev/null
-(($(date +%s%3N) - began >= 1000)) || fail "globex was not slowed"
+(($(date +%s%3N) - flood_began >= 1000)) || fail "globex was not slowed"
 expect "the last reading" 300 \
   "$(blipmq sub tenants/globex/readings --from earliest --count 300 --token-file globex.jwt | tail -n 1)"
 
