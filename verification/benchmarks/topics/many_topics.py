@@ -6,7 +6,7 @@ topics, except "new", which has one for each message. In "connections", each top
 "steady", each device sends ten readings a second to its own subscriber, and the figure is the 99th percentile of the
 delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in the "redis" rows, and in the "events" rows,
 whose subscriber reads an event stream. The "session" rows have QoS 1 and a persistent subscriber. A row that ends in
-"-new" has new topics. In "watched", 10,000 further subscribers each wait for one of the new names. At QoS 1, BlipMQ
+"-new" has new topics. In "watched", 9,000 further subscribers each wait for one of the new names. At QoS 1, BlipMQ
 confirms before it syncs, unless you pass --synced. With --pattern, one pattern topic stores all names.
 
 Each row gets fresh brokers, which warm up and then take turns. Prints a Markdown table of medians; a ratio is the
@@ -58,8 +58,8 @@ ROWS = {
     "session-new": ("-t 0 -q -k", ["mqtt"]),
     "retained": ("-r", ["mqtt"]),
     "new": ("-t 0", ANY),
-    "watched": ("-t 0 -w 10000", ["mqtt"]),
-    "session-watched": ("-t 0 -q -k -w 10000", ["mqtt"]),
+    "watched": ("-t 0 -w 9000", ["mqtt"]),
+    "session-watched": ("-t 0 -q -k -w 9000", ["mqtt"]),
     "steady": ("", ["mqtt"]),
 }
 UNSYNCED = {"BLIPMQ_WAL_FSYNC_POLICY": "interval_ms:20"}
