@@ -82,6 +82,8 @@ final class ConsoleMonitoringSystemTest {
     window.go("groups/leads/webhook-crm").see("Acknowledged").see("in $dlq/leads/webhook-crm");
     assertThat(findingsOn("")).isEqualTo("1");
     window.press("Read them").see("Bob");
+    // The page may still be asking for older dead letters.
+    browser.go("about:blank");
     broker.topics().delete("$dlq/leads/webhook-crm");
   }
 
@@ -138,7 +140,7 @@ final class ConsoleMonitoringSystemTest {
       assertThat(browser.run(GAUGE)).isEqualTo("meter error");
       assertThat(browser.run("document.querySelector('.finding').innerText")).contains("archive");
       // The page would complain of a broker that has stopped.
-      console();
+      browser.go("about:blank");
     }
   }
 

@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The console in a real browser, against a real broker: each screen, each action. */
@@ -140,6 +142,23 @@ final class ConsoleSystemTest {
         .see("topic.deleted")
         .checkAccess();
     assertThat(broker.topics().list()).noneMatch(topic -> topic.name().equals("shop/orders"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "topics/doomed, doomed, The topic is empty",
+    "topics/lost%2F%23?tab=live&name=1, lost/#, Waiting for messages",
+    "groups/kept/leavers, leavers, Acknowledged"
+  })
+  void aScreenAsksForNothingThatItIsDeleting(String screen, String name, String text)
+      throws Exception {
+    if (screen.startsWith("groups")) {
+      broker.subscribe("kept", name).close();
+    } else {
+      broker.topics().create(name, TopicOptions.defaults());
+    }
+    console().go(screen).see(text).press("Delete").see("0 messages").fill("Type " + name, name);
+    assertThat(browser.run("deleteDuringRefresh()")).isEmpty();
   }
 
   @Test
@@ -419,6 +438,9 @@ final class ConsoleSystemTest {
         broker.topic("mail").publish(text);
         mailer.reject(mailer.receive(LONG).orElseThrow(), "no such address");
       }
+      Awaitility.await()
+          .atMost(LONG)
+          .until(() -> broker.admin().groupStats("mail", "mailer").lag() == 0);
       console()
           .go("dead-letters")
           .press("mailer")

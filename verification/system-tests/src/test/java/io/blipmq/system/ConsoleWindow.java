@@ -57,7 +57,7 @@ final class ConsoleWindow {
 
   /** Goes to a screen as a link does. */
   ConsoleWindow go(String screen) throws IOException, InterruptedException {
-    browser.run("location.hash = " + text("#/" + screen));
+    browser.run("visit(" + text("#/" + screen) + ")");
     return this;
   }
 

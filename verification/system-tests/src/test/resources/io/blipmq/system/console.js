@@ -28,6 +28,17 @@ var shown = element => element.checkVisibility({ visibilityProperty: true });
 var see = text => until(text, () => document.body.innerText.includes(text) && 'seen');
 var gone = text => until(`the end of ${text}`, () => !document.body.innerText.includes(text) && 'gone');
 
+/** Follows a link, and waits until the last screen has been replaced. */
+async function visit(hash) {
+  const changed = Promise.withResolvers();
+  const before = location.href;
+  // The console's own listener may be added later, so this one waits for it.
+  addEventListener('hashchange', () => setTimeout(changed.resolve), { once: true });
+  location.hash = hash;
+  await (location.href === before || changed.promise);
+  return until(hash, () => !document.querySelector('#app[aria-busy=true]'));
+}
+
 /** Presses what says exactly that, or else what begins with it; a row only if there is nothing else. */
 async function press(text) {
   const is = [each => words(each) === text, each => words(each).startsWith(text)];
@@ -81,3 +92,46 @@ var outOfReach = () => [...document.querySelectorAll('main :is(.head, tbody) but
 /** Waits until everything is drawn; charts begin with the second figures. */
 var settled = () => new Promise(next =>
   setTimeout(() => requestAnimationFrame(() => requestAnimationFrame(next)), document.querySelector('canvas') ? 1_500 : 100));
+
+/**
+ * Confirms a deletion while the screen's refresh is on its way, and has it refresh again just before
+ * and after the answer. Returns the reads of topics and groups that follow the deletion.
+ */
+async function deleteDuringRefresh() {
+  const { app } = await import(document.querySelector('script').src);
+  const [send, take, title] = [fetch, app.live.take, document.title];
+  const [held, released] = [Promise.withResolvers(), Promise.withResolvers()];
+  const nextTask = () => new Promise(next => setTimeout(next));
+  const late = [];
+  let figures;
+  let deletion;
+  const refresh = () => document.title === title && take(figures);
+  app.live.take = now => take((figures = now));
+  window.fetch = async (url, options) => {
+    if (options.method === 'DELETE') {
+      deletion = send(url, options);
+      const body = await (await deletion).text();
+      refresh();
+      await nextTask();
+      setTimeout(refresh);
+      return { ok: true, json: async () => JSON.parse(body || '{}') };
+    }
+    if (!options.method && /\/topics\/|[?&]topic=/.test(url)) {
+      held.resolve();
+      await released.promise;
+      if (deletion) {
+        late.push(url);
+      }
+    }
+    return send(url, options);
+  };
+  await held.promise;
+  await until('the figures', () => figures);
+  await press('Delete');
+  await nextTask();
+  await deletion;
+  released.resolve();
+  await see('was deleted');
+  await until('the list', () => document.title !== title);
+  return late.join();
+}

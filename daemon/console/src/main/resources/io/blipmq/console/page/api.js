@@ -5,6 +5,8 @@ const API = new URL('../api/v1', document.baseURI).href;
 const LOGIN = new URL('login', document.baseURI).href;
 const LOGOUT = new URL('logout', document.baseURI).href;
 
+const READ_PATIENCE_MILLIS = 10_000;
+
 /** Is in the browser's storage from a click on Log out until the broker has confirmed it. */
 const LOGOUT_DUE = 'blipmq-logout-due';
 
@@ -21,7 +23,7 @@ export let me = { manage: false, watch: false, changes: false };
 let loginChanged = () => {};
 tabs.onmessage = () => loginChanged();
 
-/** Sends `change` whenever the broker has made a change for this page. */
+/** Sends `change` whenever the broker has made a change for this page. Its detail has the method and the path. */
 export const events = new EventTarget();
 
 /** What the server has refused, or that it can't be reached. */
@@ -47,10 +49,7 @@ async function send(url, options) {
   let response;
   try {
     response = await fetch(url, options);
-  } catch (e) {
-    if (/** @type {Error} */ (e).name === 'AbortError') {
-      throw e;
-    }
+  } catch {
     throw unanswered(options);
   }
   // A proxy answers for a broker that is down, but not with JSON.
@@ -82,8 +81,48 @@ const protectSlashes = path => path.replace(/[^/]*%2F[^/]*/g, name => '+~' + nam
 /** The address of something, for links and streams. @param {string} path @param {Record<string, any>} [parameters] */
 export const url = (path, parameters = {}) => API + protectDots(protectSlashes(path)) + query(parameters);
 
-/** @param {string} path @param {Record<string, any>} [parameters] @param {AbortSignal} [signal] */
-export const get = (path, parameters = {}, signal = undefined) => send(url(path, parameters), { signal });
+/** The reads of single things that wait for their answers. @type {Set<Promise<unknown>>} */
+const reads = new Set();
+
+/** The deletions that wait for those reads, or for their own answers. @type {Set<Promise<unknown>>} */
+const deletions = new Set();
+
+let screensLeft = 0;
+
+/** Drops the reads that wait for a deletion, because their screen has been closed. */
+export function dropWaitingReads() {
+  screensLeft++;
+}
+
+/**
+ * Reads something. A read of a single thing never overlaps a deletion, which could take that thing away,
+ * even under another name: a pattern topic takes its names with it.
+ * @param {string} path
+ * @param {Record<string, any>} [parameters]
+ */
+export async function get(path, parameters = {}) {
+  const isList = path.lastIndexOf('/') === 0 && !parameters.topic;
+  if (isList) {
+    return send(url(path, parameters), {});
+  }
+  const asked = screensLeft;
+  while (deletions.size > 0) {
+    await Promise.allSettled(deletions);
+  }
+  if (asked !== screensLeft) {
+    throw new ApiError(410, 'The screen has been closed.');
+  }
+  return during(reads, send(url(path, parameters), {}));
+}
+
+/** Keeps a request in a set until it has ended. @param {Set<Promise<unknown>>} requests @param {Promise<any>} request */
+function during(requests, request) {
+  requests.add(request);
+  return request.finally(() => requests.delete(request));
+}
+
+/** A read that hangs must not hold up a deletion for good. */
+const readsEnded = () => Promise.race([Promise.allSettled(reads), new Promise(late => setTimeout(late, READ_PATIENCE_MILLIS))]);
 
 /** The changes that wait for their answers. @type {Map<string, Promise<any>>} */
 const pending = new Map();
@@ -100,13 +139,16 @@ export function change(method, path, body = undefined, parameters = {}, headers 
   const address = url(path, parameters);
   const text = body === undefined || typeof body === 'string' ? body : JSON.stringify(body);
   const key = `${method} ${address} ${text}`;
+  const sender = me;
+  const make = async () => {
+    const done = await sendWithToken(address, { method, headers, body: text }, sender);
+    if (!parameters.dry_run) {
+      events.dispatchEvent(new CustomEvent('change', { detail: { method, path } }));
+    }
+    return done;
+  };
   const answer = pending.get(key)
-    ?? sendWithToken(address, { method, headers, body: text }).then(done => {
-      if (!parameters.dry_run) {
-        events.dispatchEvent(new Event('change'));
-      }
-      return done;
-    }).finally(() => pending.delete(key));
+    ?? (method === 'DELETE' && !parameters.dry_run ? during(deletions, readsEnded().then(make)) : make()).finally(() => pending.delete(key));
   pending.set(key, answer);
   return answer;
 }
@@ -116,10 +158,10 @@ export function change(method, path, body = undefined, parameters = {}, headers 
  * It is then repeated, but only in the name of the same key.
  * @param {string} url
  * @param {RequestInit} options
+ * @param {typeof me} sender the login with which the change was asked for
  * @returns {Promise<any>}
  */
-async function sendWithToken(url, options) {
-  const { name, token = '' } = me;
+async function sendWithToken(url, options, { name, token = '' }) {
   try {
     return await send(url, { ...options, headers: { 'X-CSRF-Token': token, ...options.headers } });
   } catch (e) {
@@ -132,7 +174,7 @@ async function sendWithToken(url, options) {
       throw new ApiError(403, `Nothing was changed, because another tab has logged in as ${now.name}.`);
     }
     me = now;
-    return sendWithToken(url, options);
+    return sendWithToken(url, options, now);
   }
 }
 

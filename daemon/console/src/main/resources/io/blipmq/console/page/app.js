@@ -14,6 +14,7 @@ import unavailable from './screens/unavailable.js';
  * A screen that is open.
  * @typedef {object} Screen
  * @property {string} title
+ * @property {{ path: string, list: string }} [subject] the API's path of the one thing that it shows, and the screen that follows its deletion
  * @property {() => unknown} view what it looks like now
  * @property {() => Record<string, any>} [watch] which topics the live figures are to have, as `/live` takes it
  * @property {(figures: any) => void} [live] takes the figures of each second
@@ -215,6 +216,21 @@ function leave(sameLogin = false) {
   dialogs.filter(dialog => !sameLogin || dialog.getAttribute('closedby') !== 'none').forEach(dialog => dialog.close());
   screen?.close?.();
   screen = undefined;
+  repeats.clear();
+  api.dropWaitingReads();
+}
+
+/** A screen whose subject has been deleted closes at once, so that it asks for nothing more. @param {Event} event */
+function afterChange(event) {
+  const { method, path } = /** @type {CustomEvent} */ (event).detail;
+  const subject = screen?.subject;
+  if (method === 'DELETE' && subject && subject.path === path) {
+    leave(true);
+    history.replaceState(null, '', `#${subject.list}`);
+    navigate();
+  } else {
+    app.live.refresh();
+  }
 }
 
 /** Opens the screen of the address, unless it is open. A later call cancels one that is still loading. */
@@ -227,6 +243,7 @@ async function navigate() {
   const parameters = new URLSearchParams(query);
   const turn = ++opening;
   app.menu = false;
+  root.ariaBusy = 'false';
   if (here === place && screen) {
     if (parameters.toString() !== app.query.toString()) {
       dropTyped();
@@ -240,8 +257,13 @@ async function navigate() {
   const [name, ...names] = path.split('/').map(decoded);
   const wanted = screens[/** @type {keyof typeof screens} */ (names.length > 0 ? `${name}/one` : name)] ?? 'missing';
   const file = mayOpen(app, wanted) ? wanted : 'limited';
+  root.ariaBusy = 'true';
   const open = await import(`./screens/${file}.js`).then(module => module.default, () => unavailable);
-  if (turn !== opening || !loggedIn) {
+  if (turn !== opening) {
+    return;
+  }
+  root.ariaBusy = 'false';
+  if (!loggedIn) {
     return;
   }
   leave(true);
@@ -327,7 +349,7 @@ async function start() {
 }
 
 app.live.lost = start;
-api.events.addEventListener('change', () => app.live.refresh());
+api.events.addEventListener('change', afterChange);
 setInterval(runRepeats, REPEAT_MILLIS);
 ignoreRepeats();
 // A button acts on the search as it has been typed, even if the list does not show its result yet.

@@ -76,7 +76,7 @@ function act(app, finding, action, changed) {
   const { resend, resendOne } = letterActions(app, topic, group, changed);
   /** The group's own pages have the same actions. @type {Record<string, () => unknown>} */
   const actions = {
-    'DELETE ': () => deleteGroup(app, topic, group, send => send().then(changed)),
+    'DELETE ': () => deleteGroup(app, topic, group, changed),
     'POST resend': () => resend({}),
     'POST dead-letters/resend': () => resendOne(String(new URLSearchParams(query).get('letter'))),
     'POST resume': () => app.attempt(api.change('POST', path).then(() => app.say(`${group} was resumed.`)).then(changed)),

@@ -31,9 +31,9 @@ export const asPreviewed = ({ at_most, expect }) => ({ expect: at_most === undef
  * @param {App} app
  * @param {string} pattern
  * @param {string} name
- * @param {(send: () => Promise<unknown>) => Promise<unknown>} around sends the deletion, and does what has to precede and follow it
+ * @param {() => void} [deleted]
  */
-export function deleteGroup(app, pattern, name, around) {
+export function deleteGroup(app, pattern, name, deleted = () => {}) {
   const path = api.path('topics', pattern, 'groups', name);
   confirm({
     title: `Delete the group ${name}`,
@@ -44,7 +44,8 @@ export function deleteGroup(app, pattern, name, around) {
       ${isPattern(pattern) ? html`It reads <b>${count(group.topics, 'topic')}</b> of <code>${pattern}</code>.` : ''}
       ${group.consumers > 0 ? html`It has ${count(group.consumers, 'consumer')} right now.` : ''}</p>`,
     act: async found => {
-      await around(() => api.change('DELETE', path, undefined, asPreviewed(found)));
+      await api.change('DELETE', path, undefined, asPreviewed(found));
+      deleted();
       app.say(`The group ${name} was deleted.`);
     },
   });

@@ -184,7 +184,6 @@ export function deleteTopic(app, topic) {
     act: async found => {
       await api.change('DELETE', path, undefined, asPreviewed(found));
       app.say(`${topic} was deleted.`);
-      app.go('/topics');
     },
   });
 }

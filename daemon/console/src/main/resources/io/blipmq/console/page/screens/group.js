@@ -46,10 +46,7 @@ export default function group(app, pattern, name) {
   /** Whether the first figures have come, which say if the group is for jobs. */
   let heard = false;
   let missing = false;
-  let deleting = false;
   let closed = false;
-  /** @type {Promise<unknown>} */
-  let polls = Promise.resolve();
   let explained = 0;
   /** @type {any} */
   let reasons;
@@ -74,17 +71,22 @@ export default function group(app, pattern, name) {
     now = found;
     missing = !now && isCertain;
     backlog.add([now?.lag ?? null]);
-    if (now && !deleting) {
-      polls = Promise.all([polls, jobs.tick(), attempts.tick(now)]).then(() => {});
+    if (now) {
+      jobs.tick();
+      attempts.tick(now);
     }
-    if (now && !deleting && explained && performance.now() - explained > EXPLAIN_MILLIS) {
+    if (now && explained && performance.now() - explained > EXPLAIN_MILLIS) {
       explain();
     }
   }
 
   async function explain() {
+    // A finding's action may have deleted the group.
+    if (closed) {
+      return;
+    }
     explained = performance.now();
-    polls = Promise.all([polls, api.get(path).then(found => (filter = found.filter), () => {})]).then(() => {});
+    api.get(path).then(found => (filter = found.filter), () => {});
     // The page says by itself that the group is gone, or the broker offline.
     reasons = await api.get('/explain', { topic: pattern, group: name }).catch(() => undefined);
     app.draw();
@@ -101,17 +103,6 @@ export default function group(app, pattern, name) {
     }
   }
 
-  const remove = () => deleteGroup(app, pattern, name, async send => {
-    // A poll that arrived after the deletion would be refused.
-    deleting = true;
-    await polls;
-    await send().catch(error => {
-      deleting = false;
-      throw error;
-    });
-    app.go('/groups');
-  });
-
   function begin() {
     jobs.turn();
     explain();
@@ -124,6 +115,7 @@ export default function group(app, pattern, name) {
 
   return {
     title: heading,
+    subject: { path, list: '/groups' },
     changed: () => jobs.turn(),
     watch: () => (isPattern(pattern) ? { limit: 1 } : { topic: pattern, limit: 1_000 }),
     /** @param {any} figures */
@@ -161,7 +153,7 @@ export default function group(app, pattern, name) {
             ? html`<button class="primary" @click=${() => change('resume', `${name} was resumed.`)}>Resume</button>`
             : html`<button @click=${() => change('pause', `${name} is paused: it receives no messages but keeps its position.`)}>Pause</button>`}
           <button @click=${() => seek(app, path, name, isPattern(pattern))}>Move …</button>
-          <button class="danger" @click=${remove}>Delete</button>` : '',
+          <button class="danger" @click=${() => deleteGroup(app, pattern, name)}>Delete</button>` : '',
       })}
       ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : html`
       ${reasons?.findings.some(isDeadWebhook) ? '' : attempts.failuresView(words(), jobs.summary)}

@@ -160,6 +160,7 @@ export default function topic(app, name) {
 
   return {
     title: name,
+    subject: { path: api.path('topics', name), list: '/topics' },
     watch: () => ({ topic: name, limit: 1_000 }),
     /** @param {any} figures */
     live({ topic, subscriptions }) {
