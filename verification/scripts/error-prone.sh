@@ -32,7 +32,8 @@ class_path() {
 libraries=$(class_path test-compile)
 checks=$(class_path --non-recursive -Perror-prone -DincludeScope=runtime)
 
-plugin='-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.blipmq'
+# The examples are compact source files, which cannot have a package.
+plugin='-Xplugin:ErrorProne -Xep:DefaultPackage:OFF -XepOpt:NullAway:AnnotatedPackages=io.blipmq'
 for option in JSpecifyMode HandleTestAssertionLibraries CheckOptionalEmptiness; do
   plugin+=" -XepOpt:NullAway:$option=true"
 done

@@ -75,6 +75,13 @@ source_of() {
     sed "s/localhost:7878/127.0.0.1:$port/" >"$work/$1"
 }
 
+# class_of <name> <page>: the page's first Java, a compact source file, as a class that a module can have
+class_of() {
+  local file=shop/src/main/java/shop/$1.java
+  source_of "$file" "$2"
+  sed -i -e '1a import module java.base;' -e "/^void main/i class $1 {" -e '$a }' "$work/$file"
+}
+
 # project <name> <page> ...: a Maven project with the dependencies of these pages, and those in $more.
 # With $boot, its parent is that version of Spring Boot.
 project() {
@@ -110,9 +117,9 @@ END
 }
 
 more=$(dependency io.blipmq:blipmq-client) project shop docs/library.md docs/testing.md
-source_of shop/src/main/java/shop/Chat.java README.md
-source_of shop/src/main/java/shop/FirstJob.java docs/jobs.md
-source_of shop/src/main/java/shop/FirstBill.java docs/library.md
+class_of Chat README.md
+class_of FirstJob docs/jobs.md
+class_of FirstBill docs/library.md
 source_of shop/src/test/java/shop/BillingTest.java docs/testing.md
 echo "module shop { requires io.blipmq.api; }" >"$work/shop/src/main/java/module-info.java"
 
@@ -228,7 +235,7 @@ jars=$(printf '%s:' lib/{blipmq,jackson,kotlin-stdlib}-*.jar)
 expect "the Kotlin classes" checked "$("$java" -cp "${jars}classes" KotlinClassesKt 2>"$work/kotlin.err")"
 expect "the warnings about them" '' "$(cut -d' ' -f1-4 "$work/kotlin.err")"
 
-example=$(snippet examples/README.md examples.QuickStart | tail -n 1)
+example=$(snippet examples/README.md 'jar QuickStart' | tail -n 1)
 expect "$example" "$(<"$root/examples/src/test/resources/io/blipmq/examples/QuickStart.txt")" \
   "$(cd "$root" && PATH=$JAVA_HOME/bin:$PATH $example 2>&1)"
 

@@ -60,11 +60,10 @@ final class ExamplesTest {
   @Test
   void everyExampleIsRunAndListed() throws Exception {
     List<String> sources;
-    try (Stream<Path> files = Files.list(Path.of("src/main/java/io/blipmq/examples"))) {
+    try (Stream<Path> files = Files.list(Path.of("src/main/java"))) {
       sources =
           files
               .map(file -> String.valueOf(file.getFileName()).replace(".java", ""))
-              .filter(name -> !name.equals("package-info"))
               .sorted()
               .toList();
     }
@@ -100,7 +99,7 @@ final class ExamplesTest {
     command.addAll(List.of("-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"));
     command.addAll(List.of("--sun-misc-unsafe-memory-access=deny", "-Djava.io.tmpdir=" + folder));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.add("io.blipmq.examples." + example);
+    command.add(example);
     command.addAll(List.of(arguments));
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
   }

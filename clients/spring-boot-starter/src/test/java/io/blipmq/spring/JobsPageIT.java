@@ -56,8 +56,8 @@ final class JobsPageIT {
   @Test
   @Timeout(180)
   void eachWorkerGivesItsReasonExtendsTheDeadlineAndFinishesItsJobAtSigterm() throws Exception {
-    start("java worker", "Worker.java");
-    start("java application", "WorkerApplication.java");
+    start("java worker", "Worker");
+    start("java application", "shop.WorkerApplication");
     for (Worker worker : workers) {
       try (Consumer dead = worker.client().topic("$dlq/exports/workers").subscribe("reader")) {
         Delivery letter = dead.receive(LONG).orElse(null);
@@ -88,7 +88,7 @@ final class JobsPageIT {
     }
   }
 
-  /** Starts the program in that kind of block, with a job that it cannot do. */
+  /** Starts the class of that name in that kind of block, with a job that it cannot do. */
   private void start(String kind, String name) throws IOException, InterruptedException {
     QuickRetryBroker broker = new QuickRetryBroker(0);
     brokers.add(broker);
@@ -97,10 +97,10 @@ final class JobsPageIT {
         Pattern.compile("(?ms)^```" + kind + "\\n(.*?)^```$").matcher(Files.readString(PAGE));
     assertThat(block.find()).as(kind).isTrue();
     Path home = Files.createTempDirectory(folder, "worker");
-    Path file = home.resolve(name);
+    Path file = home.resolve(name.replace("shop.", "") + ".java");
     Files.writeString(file, block.group(1).replace("localhost:7878", address));
     Path output = folder.resolve(name + ".out");
-    ProcessBuilder builder = new ProcessBuilder(command(file));
+    ProcessBuilder builder = new ProcessBuilder(command(file, name));
     builder.environment().put("BLIPMQ_URL", address);
     builder.redirectErrorStream(true).redirectOutput(output.toFile());
     BlipMQ client = broker.connect();
@@ -115,8 +115,7 @@ final class JobsPageIT {
     workers.add(new Worker(output, builder.start(), client));
   }
 
-  private static List<String> command(Path file) {
-    String name = String.valueOf(file.getFileName());
+  private static List<String> command(Path file, String name) {
     String classes = String.valueOf(file.getParent());
     String[] arguments = {"-cp", CLASS_PATH, "-d", classes, file.toString()};
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
@@ -126,6 +125,6 @@ final class JobsPageIT {
         "-XX:TieredStopAtLevel=1",
         "-cp",
         classes + ":" + CLASS_PATH,
-        "shop." + name.replace(".java", ""));
+        name);
   }
 }

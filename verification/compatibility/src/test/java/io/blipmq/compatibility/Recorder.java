@@ -65,9 +65,9 @@ final class Recorder {
     Path folder = scratch();
     Map<String, String> parts =
         Map.of(
-            "sources", "src/main/java/io/blipmq/examples",
+            "sources", "src/main/java",
             "expected", "src/test/resources/io/blipmq/examples",
-            "classes/io/blipmq/examples", "target/classes/io/blipmq/examples");
+            "classes", "target/classes");
     for (var part : parts.entrySet()) {
       Archives.copy(tree.resolve("examples/" + part.getValue()), folder.resolve(part.getKey()));
     }

@@ -12,6 +12,7 @@ import java.io.PrintStream;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -131,14 +132,22 @@ final class ReleasedExamplesIT {
 
   private static String run(ClassLoader loader, String example, String... arguments)
       throws ReflectiveOperationException {
+    boolean isCompact = loader.getResource(example + ".class") != null;
+    Class<?> type = loader.loadClass(isCompact ? example : "io.blipmq.examples." + example);
+    Constructor<?> constructor = type.getDeclaredConstructor();
+    constructor.setAccessible(true);
     Method main =
-        loader.loadClass("io.blipmq.examples." + example).getDeclaredMethod("main", String[].class);
+        Stream.of(type.getDeclaredMethods())
+            .filter(method -> method.getName().equals("main"))
+            .findAny()
+            .orElseThrow();
     main.setAccessible(true);
     PrintStream before = System.out;
     var printed = new ByteArrayOutputStream();
     System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
     try {
-      main.invoke(null, (Object) arguments);
+      Object[] parameters = main.getParameterCount() == 0 ? new Object[0] : new Object[] {arguments};
+      main.invoke(constructor.newInstance(), parameters);
     } finally {
       System.setOut(before);
     }

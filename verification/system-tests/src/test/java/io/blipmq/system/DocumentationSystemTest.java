@@ -242,7 +242,7 @@ final class DocumentationSystemTest {
     List<String> command = new ArrayList<>(List.of(java(), "-XX:+UseSerialGC"));
     command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of("io.blipmq.examples." + example, "blip://127.0.0.1:" + port));
+    command.addAll(List.of(example, "blip://127.0.0.1:" + port));
     try (Terminal terminal = Terminal.open(folder, Map.of())) {
       return terminal.run("'" + String.join("' '", command) + "' 2>/dev/null").text();
     }

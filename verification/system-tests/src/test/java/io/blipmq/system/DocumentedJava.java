@@ -28,15 +28,11 @@ import javax.tools.ToolProvider;
 final class DocumentedJava {
   private static final String IMPORTS =
       """
+      import module java.base;
       import io.blipmq.api.*;
       import io.blipmq.api.codec.*;
       import io.blipmq.micrometer.BlipMetrics;
       import io.micrometer.core.instrument.MeterRegistry;
-      import java.time.Duration;
-      import java.time.Instant;
-      import java.util.List;
-      import java.util.Map;
-      import java.util.concurrent.*;
       """;
 
   /** What all pages take for granted, and what one of them does. */
@@ -73,7 +69,11 @@ final class DocumentedJava {
           Order order = new Order("ann", 4_990);
           """);
 
-  /** A class with a main method, which a block runs. */
+  /** The main method of a compact source file, which a block runs. */
+  private static final Pattern COMPACT_PROGRAM =
+      Pattern.compile("^void main\\(\\)", Pattern.MULTILINE);
+
+  /** A class with a main method, as on the pages of the last release. */
   private static final Pattern PROGRAM =
       Pattern.compile("^class (\\w+) \\{\\n  public static void main\\(", Pattern.MULTILINE);
 
@@ -103,6 +103,9 @@ final class DocumentedJava {
               members.append(line).append('\n');
             }
           });
+      if (COMPACT_PROGRAM.matcher(body).find()) {
+        body.insert(0, "new Object() {\n").append("}.main();\n");
+      }
       PROGRAM
           .matcher(body)
           .results()

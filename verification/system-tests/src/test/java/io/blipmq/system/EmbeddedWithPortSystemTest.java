@@ -76,8 +76,8 @@ final class EmbeddedWithPortSystemTest {
   private Running example(String... missing) throws IOException {
     // The examples' jar names all libraries in its manifest, so the class is copied out of it.
     Path classes = folder.resolve("classes");
-    String file = "io/blipmq/examples/EmbeddedWithPort.class";
-    Files.createDirectories(classes.resolve("io/blipmq/examples"));
+    String file = "EmbeddedWithPort.class";
+    Files.createDirectories(classes);
     try (InputStream in = Objects.requireNonNull(ClassLoader.getSystemResourceAsStream(file))) {
       Files.copy(in, classes.resolve(file));
     }
@@ -93,7 +93,7 @@ final class EmbeddedWithPortSystemTest {
         "--enable-native-access=ALL-UNNAMED",
         "-cp",
         classes + File.pathSeparator + classPath,
-        "io.blipmq.examples.EmbeddedWithPort",
+        "EmbeddedWithPort",
         "0",
         folder.resolve("journal").toString());
   }

@@ -56,7 +56,7 @@ final class LivePageSystemTest {
         "-XX:TieredStopAtLevel=1",
         "-cp",
         System.getProperty("java.class.path"),
-        "io.blipmq.examples.LivePage",
+        "LivePage",
         "blip://127.0.0.1:" + daemon.port(),
         "0");
   }

@@ -138,6 +138,7 @@ final class ModulePathSystemTest {
             Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> entry.matches(".*(blipmq|netty|jspecify).*"))
                 .filter(entry -> !entry.endsWith("test-classes"))
+                .filter(entry -> !entry.endsWith("blipmq-examples.jar")) // has no package
                 .map(Path::of)
                 .toArray(Path[]::new));
     Set<String> found = new TreeSet<>();

@@ -3,6 +3,7 @@ package io.blipmq.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.server.config.ConfigException;
+import io.blipmq.system.DocumentedPage.Block;
 import io.blipmq.system.DocumentedPage.Step;
 import io.blipmq.testkit.LastRelease;
 import java.io.IOException;
@@ -57,7 +58,7 @@ final class ReleasedPagesSystemTest {
       var reader = new DocumentationReader(home, daemon.port());
       for (Path file : pagesToRun()) {
         reader.follow(
-            DocumentedPage.read(file),
+            whatToRun(file),
             (step, answer) -> {
               try {
                 if (answer.exitCode() != 0 || !mayPrintOtherText(step)) {
@@ -77,16 +78,33 @@ final class ReleasedPagesSystemTest {
   private List<Path> pagesToRun() throws IOException {
     List<Path> chosen = new ArrayList<>();
     for (Path page : pages) {
-      String name = folder.resolve("manual").relativize(page).toString();
-      Path today = Path.of("..", "..", name);
-      if (FIRST_PAGES.contains(name)
-          || !Files.exists(today)
-          || !DocumentedPage.read(page).blocks().equals(DocumentedPage.read(today).blocks())
-          || !DocumentedJava.blocks(page).equals(DocumentedJava.blocks(today))) {
+      if (needsItsCommands(page)
+          || !DocumentedJava.blocks(page).equals(DocumentedJava.blocks(today(page)))) {
         chosen.add(page);
       }
     }
     return chosen;
+  }
+
+  /** If only its Java differs from today's, a page's commands need no second run. */
+  private DocumentedPage whatToRun(Path file) throws IOException {
+    DocumentedPage page = DocumentedPage.read(file);
+    List<Block> programs = page.blocks().stream().filter(Block.Program.class::isInstance).toList();
+    return needsItsCommands(file) ? page : new DocumentedPage(file, programs, page.others());
+  }
+
+  private boolean needsItsCommands(Path page) throws IOException {
+    return FIRST_PAGES.contains(name(page))
+        || !Files.exists(today(page))
+        || !DocumentedPage.read(page).blocks().equals(DocumentedPage.read(today(page)).blocks());
+  }
+
+  private Path today(Path page) {
+    return Path.of("..", "..", name(page));
+  }
+
+  private String name(Path page) {
+    return folder.resolve("manual").relativize(page).toString();
   }
 
   private static boolean mayPrintOtherText(Step step) {

@@ -35,6 +35,7 @@ final class ServicesTest {
             .map(Path::of)
             .filter(entry -> entry.toFile().exists())
             .filter(entry -> !entry.endsWith("test-classes"))
+            .filter(entry -> !entry.endsWith("blipmq-examples.jar")) // has no package
             .toArray(Path[]::new);
     return ModuleFinder.of(classPath).findAll().stream()
         .filter(module -> module.descriptor().name().startsWith("io.blipmq."));
