@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * The program's threads call {@link #acknowledge} and {@link #settle}, and the event loop calls the
  * rest. This object's lock guards the {@link ResumePoint}, and comes before the other locks.
  *
- * <p>A broker with bookmarks resumes exactly, and reports gaps itself. With any other broker, the
- * next subscription starts after the last delivery that the program took, if all deliveries came
- * from one partition; at the original start position, if nothing was delivered; and otherwise at
- * the latest message. Such a broker cannot say what it has lost, so each reconnect is a possible
- * gap.
+ * <p>The broker resumes exactly from the client's bookmark, and reports gaps itself. If the client
+ * has no bookmark, the next subscription starts after the last delivery that the program took, if
+ * all deliveries came from one partition; at the original start position, if nothing was delivered;
+ * and otherwise at the latest message. The broker then cannot say what was lost, so the client
+ * reports a possible gap.
  */
 final class Resumption {
   private static final long CHECK_NANOS = 1_000_000_000;
@@ -65,10 +65,16 @@ final class Resumption {
   /** The least number of positions that a check is expected to bring. */
   private int positionCount;
 
-  /** Whether a scan is owed for a gap that the safe bookmark may not know of. */
+  /**
+   * Whether the broker has yet to send the retained values again, for a gap that may be newer than
+   * the bookmark from which the next connection would resume.
+   */
   private boolean scanOwed;
 
-  /** Whether that scan is from a lost connection, and this one has not promised another yet. */
+  /**
+   * Whether the last connection ended before those values came. The new one may not know of the
+   * gap, so they are in doubt until it reports a gap or begins to send them.
+   */
   private boolean scanInDoubt;
 
   Resumption(

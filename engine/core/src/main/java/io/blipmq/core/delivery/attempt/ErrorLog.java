@@ -33,7 +33,10 @@ public final class ErrorLog {
 
   private static final int BLOCK_BYTES = 64;
 
-  /** Each lap of a group's number has offsets of its own, above those of the earlier laps. */
+  /**
+   * A group can get the number of a deleted one. The high bits of an offset hold the number's lap,
+   * which is higher after each reuse, so the two groups' errors never have the same offset.
+   */
   private static final int LAP_SHIFT = 44;
 
   private final int group;
