@@ -5,8 +5,7 @@
 import io.blipmq.api.*;
 
 /** A node with its cache, and its own subscription to all topics below "changed". */
-record Node(String name, Map<String, String> copy, Consumer changes)
-    implements AutoCloseable {
+record Node(String name, Map<String, String> copy, Consumer changes) implements AutoCloseable {
   static Node start(String name, BlipMQ blip) {
     Map<String, String> copy = new ConcurrentHashMap<>();
     SubscribeOptions options = SubscribeOptions.unnamed().withGapListener(gap -> copy.clear());

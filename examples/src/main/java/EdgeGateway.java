@@ -9,8 +9,7 @@ import io.blipmq.connectors.bridge.Remote;
 
 void main(String[] args) throws InterruptedException, IOException {
   String address = args.length > 0 ? args[0] : "blip://localhost:7878";
-  EmbeddedOptions journal =
-      EmbeddedOptions.journaled(Files.createTempDirectory("blipmq-example"));
+  EmbeddedOptions journal = EmbeddedOptions.journaled(Files.createTempDirectory("blipmq-example"));
 
   try (BlipMQ gateway = BlipMQ.open(journal);
       Bridge bridge = bridge(gateway, "blip://localhost:1")) { // no broker listens there

@@ -38,9 +38,7 @@ void main(String[] args) throws InterruptedException, IOException, SQLException 
         Delivery payment = payments.receive();
         if (payment.offset() >= next) { // otherwise a redelivery
           update(
-              database,
-              "UPDATE account SET balance = balance + ?",
-              Long.parseLong(payment.text()));
+              database, "UPDATE account SET balance = balance + ?", Long.parseLong(payment.text()));
           if (payment.offset() == pauseAt) {
             IO.println("paused in a transaction: kill me, or press Enter");
             System.in.read();

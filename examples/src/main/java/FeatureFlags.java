@@ -8,8 +8,7 @@ void main(String[] args) throws InterruptedException {
     set(blip, "checkout", "old");
     set(blip, "dark-mode", "on");
 
-    try (Consumer changes =
-        blip.subscribe("flags/#", SubscribeOptions.unnamed().withRetained())) {
+    try (Consumer changes = blip.subscribe("flags/#", SubscribeOptions.unnamed().withRetained())) {
       Map<String, String> known = new TreeMap<>();
       learn(changes, 2, known);
       IO.println("starts with " + known);
@@ -33,8 +32,7 @@ void set(BlipMQ blip, String flag, String value) throws InterruptedException {
   }
 }
 
-void learn(Consumer changes, int count, Map<String, String> known)
-    throws InterruptedException {
+void learn(Consumer changes, int count, Map<String, String> known) throws InterruptedException {
   for (int i = 0; i < count; i++) {
     Delivery change = changes.receive();
     String flag = change.topic().substring("flags/".length());

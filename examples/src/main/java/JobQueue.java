@@ -15,8 +15,7 @@ void main(String[] args) throws InterruptedException {
       Consumer worker = blip.subscribe("jobs", WORKERS);
       Consumer deadLetters =
           blip.subscribe(
-              "$dlq/jobs/workers",
-              SubscribeOptions.unnamed().from(new StartPosition.Earliest()))) {
+              "$dlq/jobs/workers", SubscribeOptions.unnamed().from(new StartPosition.Earliest()))) {
     Topic jobs = blip.topic("jobs");
     jobs.publish("mail to ann");
     jobs.publish("mail to nobody");
@@ -36,13 +35,11 @@ void main(String[] args) throws InterruptedException {
 }
 
 /** Takes the given number of deliveries, including retries. */
-void work(Consumer worker, int count, boolean knowsNobody)
-    throws InterruptedException {
+void work(Consumer worker, int count, boolean knowsNobody) throws InterruptedException {
   for (int i = 0; i < count; i++) {
     Delivery job = worker.receive();
     boolean done = knowsNobody || !job.text().endsWith("nobody");
-    IO.println(
-        "attempt %d: %s %s".formatted(job.attempt(), job.text(), done ? "done" : "failed"));
+    IO.println("attempt %d: %s %s".formatted(job.attempt(), job.text(), done ? "done" : "failed"));
     if (done) {
       worker.ack(job);
     } else {

@@ -27,8 +27,7 @@ void main(String[] args) throws InterruptedException, IOException {
 
 HttpServer serve(String daemon, int port) throws IOException {
   byte[] page;
-  try (InputStream file =
-      Objects.requireNonNull(getClass().getResourceAsStream("live.html"))) {
+  try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream("live.html"))) {
     String template = new String(file.readAllBytes(), StandardCharsets.UTF_8);
     page = template.replace("localhost:7878", daemon).getBytes(StandardCharsets.UTF_8);
   }

@@ -18,8 +18,7 @@ void main(String[] args) throws InterruptedException {
   Format<OrderEvent> format = Format.of(Codec.binary(OrderEvent.class)).with(Compression.zstd(6));
 
   try (BlipMQ blip = BlipMQ.at(args.length > 0 ? args[0] : "mem:")) {
-    TypedTopic<OrderEvent> events =
-        blip.topic("shop/events", format).keyedBy(OrderEvent::customer);
+    TypedTopic<OrderEvent> events = blip.topic("shop/events", format).keyedBy(OrderEvent::customer);
     try (TypedConsumer<OrderEvent> audit =
         events.subscribe("audit").onBadPayload(BadPayloadPolicy.deadLetter())) {
       events.publish(new Placed("ann", Collections.nCopies(1_000, "a pair of shoes")));

@@ -146,7 +146,8 @@ final class ReleasedExamplesIT {
     var printed = new ByteArrayOutputStream();
     System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
     try {
-      Object[] parameters = main.getParameterCount() == 0 ? new Object[0] : new Object[] {arguments};
+      Object[] parameters =
+          main.getParameterCount() == 0 ? new Object[0] : new Object[] {arguments};
       main.invoke(constructor.newInstance(), parameters);
     } finally {
       System.setOut(before);
