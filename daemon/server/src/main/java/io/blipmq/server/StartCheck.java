@@ -16,7 +16,7 @@ import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.TlsConfig;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
-import io.blipmq.journal.tool.Finding;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.server.config.BridgeEntry;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.journal.disk.FileDisk;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.RecoveryPolicy;
-import io.blipmq.journal.tool.Finding;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.Inspection;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.journal.tool.Repair;

@@ -1,7 +1,7 @@
 package io.blipmq.cli.storage;
 
 import io.blipmq.api.internal.Plural;
-import io.blipmq.journal.tool.Finding;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.OfflineFolder;
 import io.blipmq.journal.tool.RepairStep;
 import io.blipmq.wire.JsonWriter;

@@ -4,7 +4,7 @@ import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.TextTable;
 import io.blipmq.journal.recovery.Damage;
-import io.blipmq.journal.tool.Finding;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.IndexState;
 import io.blipmq.journal.tool.Inspection;
 import io.blipmq.journal.tool.OfflineFolder;

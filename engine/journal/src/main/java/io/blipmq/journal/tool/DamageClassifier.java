@@ -1,5 +1,6 @@
 package io.blipmq.journal.tool;
 
+import io.blipmq.journal.segment.Finding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

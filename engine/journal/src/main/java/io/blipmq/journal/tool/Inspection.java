@@ -1,6 +1,7 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.segment.Finding;
 import java.util.List;
 
 /**

@@ -5,6 +5,8 @@ import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.LostOffsets;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.Finding;
+import io.blipmq.journal.segment.ScanEnd;
 import io.blipmq.journal.segment.SegmentAudit;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -17,6 +17,7 @@ import io.blipmq.journal.recovery.ListedSegments;
 import io.blipmq.journal.recovery.SyncMarks;
 import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.DefinitionCopy;
+import io.blipmq.journal.segment.ScanEnd;
 import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentReader;

@@ -1,6 +1,7 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.segment.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,5 +1,7 @@
 package io.blipmq.journal.tool;
 
+import io.blipmq.journal.segment.Finding;
+
 /**
  * One step of a repair. The journal is readable after each step.
  *

@@ -9,6 +9,7 @@ import io.blipmq.journal.format.NewerRecordException;
 import io.blipmq.journal.format.RecordDecoder;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.segment.ScanEnd;
 import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentList;
 import io.blipmq.journal.segment.SegmentReader;

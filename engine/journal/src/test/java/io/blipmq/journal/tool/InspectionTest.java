@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.journal.Journal;
+import io.blipmq.journal.segment.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

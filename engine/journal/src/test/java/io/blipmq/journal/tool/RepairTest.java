@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.journal.segment.Finding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

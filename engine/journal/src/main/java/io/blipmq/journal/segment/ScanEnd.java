@@ -1,4 +1,4 @@
-package io.blipmq.journal.tool;
+package io.blipmq.journal.segment;
 
 /**
  * The end of a segment's records.

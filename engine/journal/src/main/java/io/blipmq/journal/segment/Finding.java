@@ -1,4 +1,4 @@
-package io.blipmq.journal.tool;
+package io.blipmq.journal.segment;
 
 /**
  * Damage or another irregularity in a journal's folder.
