@@ -8,8 +8,8 @@ import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.journal.segment.DefinitionCopy;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.Markers;
-import io.blipmq.journal.tool.DamagedStretch;
 import io.blipmq.journal.tool.MessageVisitor;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
@@ -173,7 +173,7 @@ final class FirstBlockTest {
             }
 
             @Override
-            public void damage(DamagedStretch stretch) {}
+            public void damage(Finding finding) {}
           },
           Progress.NONE);
     }

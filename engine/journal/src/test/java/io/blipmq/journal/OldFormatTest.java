@@ -13,8 +13,8 @@ import io.blipmq.journal.format.FormatLevel;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.ScanEnd;
-import io.blipmq.journal.tool.DamagedStretch;
 import io.blipmq.journal.tool.FoundRecord;
 import io.blipmq.journal.tool.IndexState;
 import io.blipmq.journal.tool.OfflineFolder;
@@ -241,8 +241,8 @@ final class OldFormatTest {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
-      lines.add("damage: " + stretch);
+    public void damage(Finding finding) {
+      lines.add("damage: " + finding);
     }
   }
 

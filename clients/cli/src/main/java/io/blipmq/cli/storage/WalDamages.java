@@ -4,7 +4,7 @@ import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.ExitCode;
-import io.blipmq.journal.tool.DamagedStretch;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.OfflineFolder;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -22,8 +22,8 @@ final class WalDamages {
     this.folder = folder;
   }
 
-  void add(DamagedStretch stretch) {
-    if (stretch.kind() == DamagedStretch.Kind.HEADER) {
+  void add(Finding finding) {
+    if (finding.kind() == Finding.Kind.HEADER) {
       return; // The segment's records are still readable.
     }
     count++;
@@ -34,10 +34,10 @@ final class WalDamages {
           .printf(
               Locale.ROOT,
               "blipmq: segment %s cannot be read at %d, %s, from record %d on; see: %s%n",
-              OfflineFolder.fileName(stretch.segment()),
-              stretch.from(),
-              Plural.plain(stretch.to() - stretch.from(), "byte"),
-              stretch.firstLostId(),
+              OfflineFolder.fileName(finding.segment()),
+              finding.from(),
+              Plural.plain(finding.to() - finding.from(), "byte"),
+              finding.firstLostId(),
               ShellCommand.of("blipmq wal verify").argument(folder.toString()));
     }
   }

@@ -3,7 +3,7 @@ package io.blipmq.cli.storage;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.CommandException;
 import io.blipmq.cli.shell.ExitCode;
-import io.blipmq.journal.tool.DamagedStretch;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.FoundRecord;
 import io.blipmq.journal.tool.Names;
 import io.blipmq.journal.tool.OfflineJournal;
@@ -123,8 +123,8 @@ public final class WalDumpCommand implements Callable<Integer> {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
-      damages.add(stretch);
+    public void damage(Finding finding) {
+      damages.add(finding);
     }
   }
 }

@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
-import io.blipmq.journal.tool.DamagedStretch;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.tool.MessageVisitor;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
@@ -130,8 +130,8 @@ public final class WalExportCommand implements Callable<Integer> {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
-      damages.add(stretch);
+    public void damage(Finding finding) {
+      damages.add(finding);
     }
   }
 }

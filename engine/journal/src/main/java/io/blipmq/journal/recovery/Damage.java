@@ -1,5 +1,6 @@
 package io.blipmq.journal.recovery;
 
+import io.blipmq.journal.segment.Finding;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -17,6 +18,11 @@ import java.util.regex.Pattern;
 public record Damage(long segment, long offset, long firstLostId, long lostRecords) {
   private static final Pattern NAME =
       Pattern.compile("damaged-(\\d{1,18})-at-(\\d{1,18})-lost-(\\d{1,18})-(\\d{1,18})\\.bytes");
+
+  /** Returns the damage that a finding describes. */
+  public static Damage of(Finding found) {
+    return new Damage(found.segment(), found.from(), found.firstLostId(), found.lostRecords());
+  }
 
   /**
    * Returns the name of the file with the saved bytes. That file is empty for a missing segment.

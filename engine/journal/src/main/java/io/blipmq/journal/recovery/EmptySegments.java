@@ -4,6 +4,7 @@ import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
@@ -57,7 +58,7 @@ public final class EmptySegments {
    * synced before anything else is written, and two synced checkpoints follow every segment that is
    * deleted or compacted.
    */
-  public Optional<Damage> damage() throws IOException {
+  public Optional<Finding> damage() throws IOException {
     if (first == 0) {
       return ids.isEmpty() || (ids.getFirst() == 1 && hasOnlyBegun())
           ? Optional.empty()
@@ -74,21 +75,23 @@ public final class EmptySegments {
     }
   }
 
-  private Damage from(long segment) {
-    return new Damage(segment, 0, segment, Math.max(1, ids.getLast() - segment + 1));
+  private Finding from(long segment) {
+    long records = Math.max(1, ids.getLast() - segment + 1);
+    return new Finding(Finding.Kind.LOST, segment, 0, 0, segment, records);
   }
 
   /** Sets the first segment aside as the given damage, and reports what is gone with all. */
-  void setAside(Damage damage, Salvage salvage, JournalHealth health) throws IOException {
-    String name = SegmentDescriptor.name(damage.segment());
+  void setAside(Finding lost, Salvage salvage, JournalHealth health) throws IOException {
+    long id = lost.segment();
     long size = 0;
     if (first < ids.size()) {
-      try (SegmentFile file = disk.open(name)) {
+      try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
         size = file.size();
       }
     }
-    salvage.setAside(name, 0, size, damage);
-    health.lost(damage, "all topics, groups and messages, because no checkpoint can be read");
+    salvage.setAside(new Finding(lost.kind(), id, 0, size, id, lost.lostRecords()));
+    health.lost(
+        Damage.of(lost), "all topics, groups and messages, because no checkpoint can be read");
   }
 
   /** Deletes the segments, and saves any bytes that a crash does not explain. */
@@ -111,7 +114,7 @@ public final class EmptySegments {
         salvage.cutUnsynced(name, 0, content);
         salvage.logTornTail(name, 0, content, size);
       } else {
-        salvage.setAside(name, 0, content, new Damage(id, 0, id, 0));
+        salvage.setAside(Finding.atStart(Finding.Kind.END, id, content));
       }
       disk.delete(name);
       disk.syncFolder();

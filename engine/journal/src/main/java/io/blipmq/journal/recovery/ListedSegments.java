@@ -6,6 +6,7 @@ import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.Reclaimed;
 import io.blipmq.journal.segment.SegmentList;
 import io.blipmq.journal.segment.SegmentReader;
@@ -52,14 +53,14 @@ public final class ListedSegments {
   }
 
   /** Returns the losses among the listed segments, in order. */
-  List<SegmentLoss> losses(SegmentList list) throws IOException {
+  List<Finding> losses(SegmentList list) throws IOException {
     Set<String> names = new HashSet<>(disk.names());
-    List<SegmentLoss> losses = new ArrayList<>();
+    List<Finding> losses = new ArrayList<>();
     for (SegmentList.Entry listed : list.segments()) {
       if (names.contains(SegmentDescriptor.name(listed.firstId()))) {
         lossIn(listed).ifPresent(losses::add);
       } else if (!names.contains(Reclaimed.name(listed.firstId()))) {
-        losses.add(loss(SegmentLoss.Kind.MISSING, listed, 0, listed.firstId()));
+        losses.add(loss(listed, 0, 0, listed.firstId()));
       }
     }
     return losses;
@@ -78,38 +79,52 @@ public final class ListedSegments {
   }
 
   private ListedSegment.State stateOf(SegmentList.Entry listed) throws IOException {
-    if (!disk.holds(SegmentDescriptor.name(listed.firstId()))) {
+    String name = SegmentDescriptor.name(listed.firstId());
+    if (!disk.holds(name)) {
       return ListedSegment.State.MISSING;
     }
-    return lossIn(listed).filter(loss -> loss.kind() == SegmentLoss.Kind.REPLACED).isPresent()
-        ? ListedSegment.State.REPLACED
-        : ListedSegment.State.THERE;
+    try (SegmentFile file = disk.open(name)) {
+      boolean compacted = CompactedHeader.read(disk, listed.firstId()).isPresent();
+      return !compacted && isReplaced(listed, reading.on(file))
+          ? ListedSegment.State.REPLACED
+          : ListedSegment.State.THERE;
+    }
   }
 
-  private Optional<SegmentLoss> lossIn(SegmentList.Entry listed) throws IOException {
+  private Optional<Finding> lossIn(SegmentList.Entry listed) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(listed.firstId()))) {
       SegmentReader segment = reading.on(file);
       Optional<CompactedHeader> compacted = CompactedHeader.read(disk, listed.firstId());
       if (compacted.isPresent()) {
         return lossInCompacted(listed.firstId(), compacted.get(), segment);
       }
-      long at = SegmentDescriptor.HEADER_BYTES;
-      boolean begins =
-          segment.size() >= at + RecordDescriptor.HEADER_BYTES
-              && segment.id(at) == listed.firstId()
-              && checksum(segment, at) == listed.checksum();
-      if (begins && segment.size() == listed.bytes()) {
+      if (beginsAsListed(listed, segment) && segment.size() == listed.bytes()) {
         return Optional.empty();
       }
-      if (!begins && segment.record(at, 1, Long.MAX_VALUE) > 0 && !isGap(segment, at)) {
-        return Optional.of(loss(SegmentLoss.Kind.REPLACED, listed, 0, listed.firstId()));
-      }
-      return lossBehindRecords(listed, segment);
+      return isReplaced(listed, segment)
+          ? Optional.of(loss(listed, 0, segment.size(), listed.firstId()))
+          : lossBehindRecords(listed, segment);
     }
   }
 
+  private static boolean beginsAsListed(SegmentList.Entry listed, SegmentReader segment)
+      throws IOException {
+    long at = SegmentDescriptor.HEADER_BYTES;
+    return segment.size() >= at + RecordDescriptor.HEADER_BYTES
+        && segment.id(at) == listed.firstId()
+        && checksum(segment, at) == listed.checksum();
+  }
+
+  private static boolean isReplaced(SegmentList.Entry listed, SegmentReader segment)
+      throws IOException {
+    long at = SegmentDescriptor.HEADER_BYTES;
+    return !beginsAsListed(listed, segment)
+        && segment.record(at, 1, Long.MAX_VALUE) > 0
+        && !isGap(segment, at);
+  }
+
   /** A compacted segment may be newer than the list, so its own header says what it must hold. */
-  private static Optional<SegmentLoss> lossInCompacted(
+  private static Optional<Finding> lossInCompacted(
       long id, CompactedHeader header, SegmentReader segment) throws IOException {
     var whole =
         new SegmentList.Entry(id, id + header.records(), Integer.toUnsignedLong(header.bytes()), 0);
@@ -119,7 +134,7 @@ public final class ListedSegments {
   }
 
   /** Returns a loss if the segment's records end before the next segment's first id. */
-  private static Optional<SegmentLoss> lossBehindRecords(
+  private static Optional<Finding> lossBehindRecords(
       SegmentList.Entry listed, SegmentReader segment) throws IOException {
     long nextId = listed.firstId();
     long end = SegmentDescriptor.HEADER_BYTES;
@@ -133,7 +148,7 @@ public final class ListedSegments {
       return Optional.empty();
     }
     long from = nextId == listed.firstId() ? 0 : end;
-    return Optional.of(loss(SegmentLoss.Kind.SHORTENED, listed, from, nextId));
+    return Optional.of(loss(listed, from, segment.size(), nextId));
   }
 
   private static int checksum(SegmentReader segment, long at) throws IOException {
@@ -145,9 +160,8 @@ public final class ListedSegments {
     return RecordDescriptor.isGap(segment.bytes(at, RecordDescriptor.MIN_BYTES));
   }
 
-  private static SegmentLoss loss(
-      SegmentLoss.Kind kind, SegmentList.Entry listed, long end, long firstLostId) {
-    return new SegmentLoss(
-        kind, listed.firstId(), listed.bytes(), end, firstLostId, listed.nextId() - firstLostId);
+  private static Finding loss(SegmentList.Entry listed, long from, long to, long firstLostId) {
+    return new Finding(
+        Finding.Kind.LOST, listed.firstId(), from, to, firstLostId, listed.nextId() - firstLostId);
   }
 }

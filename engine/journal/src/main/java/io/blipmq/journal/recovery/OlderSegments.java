@@ -5,6 +5,7 @@ import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.IndexWriter;
 import io.blipmq.journal.segment.RecordView;
 import io.blipmq.journal.segment.SegmentAudit;
@@ -61,10 +62,11 @@ final class OlderSegments {
     long checkpoint = replayed.getFirst();
     var segments = new ListedSegments(disk);
     SegmentList listed = segments.of(checkpoint);
-    SortedMap<Long, SegmentLoss> missing = new TreeMap<>();
-    for (SegmentLoss loss : segments.losses(listed)) {
+    SortedMap<Long, Finding> missing = new TreeMap<>();
+    for (Finding loss : segments.losses(listed)) {
       // A segment that compaction has replaced is not needed, whatever its file holds.
-      if (loss.kind() == SegmentLoss.Kind.MISSING || sizes.containsKey(loss.segment())) {
+      if (sizes.containsKey(loss.segment())
+          || !disk.holds(SegmentDescriptor.name(loss.segment()))) {
         missing.put(loss.segment(), loss);
       }
     }
@@ -83,7 +85,7 @@ final class OlderSegments {
       for (var one : suspect.entrySet()) {
         long id = one.getKey();
         if (one.getValue()) {
-          mend(id, endIds.getOrDefault(id, 0L), Optional.ofNullable(missing.get(id)));
+          mendSegment(id, endIds.getOrDefault(id, 0L), Optional.ofNullable(missing.get(id)));
         } else {
           showIndex(id);
         }
@@ -93,32 +95,30 @@ final class OlderSegments {
   }
 
   /** Notes what a segment has lost, sets new damage aside, and writes gap records in its place. */
-  private void mend(long id, long endId, Optional<SegmentLoss> loss) throws IOException {
-    String name = SegmentDescriptor.name(id);
-    long size = sizes.getOrDefault(id, 0L);
-    long end = loss.map(SegmentLoss::end).orElse(size);
+  private void mendSegment(long id, long endId, Optional<Finding> loss) throws IOException {
+    long end = loss.map(Finding::from).orElse(sizes.getOrDefault(id, 0L));
     SegmentAudit audit = SegmentAudit.of(disk, id, end, endId);
     boolean changed = loss.isPresent();
     if (end > 0) {
       show(id, audit, end);
       if (!SegmentHeaders.isThere(disk, id)) {
-        salvage.setAside(name, 0, SegmentDescriptor.HEADER_BYTES, new Damage(id, 0, id, 0));
-        salvage.writeHeader(name);
+        salvage.setAside(header(id));
+        mend(header(id));
       }
     }
     for (SegmentAudit.Hole hole : audit.holes().headMap(end).values()) {
-      var damage = new Damage(id, hole.from(), hole.firstLostId(), hole.lostRecords());
-      if (hole.kind() == SegmentAudit.Kind.DAMAGE && !health.knows(damage)) {
-        salvage.setAside(name, hole.from(), hole.to(), damage);
-        writeGap(id, hole);
+      Finding finding = finding(id, hole);
+      if (hole.kind() == SegmentAudit.Kind.DAMAGE && !health.knows(Damage.of(finding))) {
+        salvage.setAside(finding);
+        mend(finding);
         changed = true;
       }
     }
     if (loss.isPresent()) {
       long position = Math.max(end, SegmentDescriptor.HEADER_BYTES);
       losses.hole(id, audit, position, loss.get().firstLostId());
-      salvage.setAside(name, end, size, loss.get().damage());
-      writeGap(loss.get());
+      salvage.setAside(loss.get());
+      mend(loss.get());
     }
     if (changed) {
       long bytes = sizes.getOrDefault(id, 0L);
@@ -127,13 +127,13 @@ final class OlderSegments {
   }
 
   /** Closes the holes that a power cut left in unsynced records before the checkpoint. */
-  private void mendUnsynced(SegmentList listed, Map<Long, SegmentLoss> missing) throws IOException {
+  private void mendUnsynced(SegmentList listed, Map<Long, Finding> missing) throws IOException {
     long synced = SyncMarks.newest(disk, sizes.keySet());
     for (SegmentList.Entry one : listed.segments()) {
       long id = one.firstId();
-      SegmentLoss loss = missing.get(id);
+      Finding loss = missing.get(id);
       boolean copy = sizes.containsKey(id) && CompactedHeader.read(disk, id).isPresent();
-      if (loss != null && loss.firstLostId() > synced && (loss.end() == 0 || !copy)) {
+      if (loss != null && loss.firstLostId() > synced && (loss.from() == 0 || !copy)) {
         missing.remove(id);
         cutUnsynced(loss);
       }
@@ -146,63 +146,59 @@ final class OlderSegments {
   private void closeHoles(SegmentList.Entry listed, long synced) throws IOException {
     long id = listed.firstId();
     if (id > synced && !SegmentHeaders.isThere(disk, id)) {
-      salvage.writeHeader(SegmentDescriptor.name(id));
+      mend(header(id));
     }
     long size = sizes.getOrDefault(id, 0L);
     for (SegmentAudit.Hole hole :
         SegmentAudit.of(disk, id, size, listed.nextId()).holes().values()) {
       if (hole.kind() == SegmentAudit.Kind.DAMAGE && hole.firstLostId() > synced) {
-        report(new Damage(id, hole.from(), hole.firstLostId(), hole.lostRecords()), hole.to());
-        writeGap(id, hole);
+        report(finding(id, hole));
+        mend(finding(id, hole));
       }
     }
   }
 
   /** Handles unsynced records that a power cut lost, although the later checkpoint survived. */
-  private void cutUnsynced(SegmentLoss loss) throws IOException {
-    String name = SegmentDescriptor.name(loss.segment());
-    long size = sizes.getOrDefault(loss.segment(), 0L);
-    report(loss.damage(), size);
-    if (size > 0) {
-      salvage.cutUnsynced(name, loss.end(), size);
+  private void cutUnsynced(Finding loss) throws IOException {
+    report(loss);
+    if (loss.to() > 0) {
+      salvage.cutUnsynced(SegmentDescriptor.name(loss.segment()), loss.from(), loss.to());
     }
-    writeGap(loss);
+    mend(loss);
   }
 
   /**
-   * Reports a hole that no sync mark covers, and that ends at a position. It is damage if a clean
-   * stop has synced it, but no recovery policy refuses it.
+   * Reports a hole that no sync mark covers. It is damage if a clean stop has synced it, but no
+   * recovery policy refuses it.
    */
-  private void report(Damage hole, long to) throws IOException {
-    String name = SegmentDescriptor.name(hole.segment());
+  private void report(Finding hole) throws IOException {
     if (hole.firstLostId() <= CleanEnd.lastId(disk)) {
-      new Salvage(disk, RecoveryPolicy.SALVAGE, health).setAside(name, hole.offset(), to, hole);
+      new Salvage(disk, RecoveryPolicy.SALVAGE, health).setAside(hole);
       return;
     }
     LOG.warn(
         "event=journal_unsynced_lost segment={} offset={} first_lost={}"
             + " lost_records={} reason=\"lost in a power cut before it was synced\"",
-        name,
-        hole.offset(),
+        SegmentDescriptor.name(hole.segment()),
+        hole.from(),
         hole.firstLostId(),
         hole.lostRecords());
   }
 
-  private void writeGap(long id, SegmentAudit.Hole hole) throws IOException {
-    if (hole.to() < sizes.getOrDefault(id, 0L)) {
-      salvage.writeGap(
-          SegmentDescriptor.name(id), hole.from(), hole.to() - hole.from(), hole.firstLostId());
-    } else {
-      sizes.put(id, salvage.writeGapAtEnd(id, hole.from(), hole.firstLostId()));
-    }
+  private static Finding header(long id) {
+    return Finding.atStart(Finding.Kind.HEADER, id, SegmentDescriptor.HEADER_BYTES);
   }
 
-  private void writeGap(SegmentLoss loss) throws IOException {
-    sizes.put(
-        loss.segment(),
-        loss.end() == 0
-            ? salvage.writeOnlyGap(loss.segment())
-            : salvage.writeGapAtEnd(loss.segment(), loss.end(), loss.firstLostId()));
+  private Finding finding(long id, SegmentAudit.Hole hole) {
+    var kind = hole.to() < sizes.getOrDefault(id, 0L) ? Finding.Kind.CHECKSUM : Finding.Kind.LOST;
+    return new Finding(kind, id, hole.from(), hole.to(), hole.firstLostId(), hole.lostRecords());
+  }
+
+  private void mend(Finding finding) throws IOException {
+    long end = salvage.mend(finding);
+    if (finding.kind() == Finding.Kind.LOST) {
+      sizes.put(finding.segment(), end);
+    }
   }
 
   /** Passes a damaged segment's offsets and holes on, in their order. */

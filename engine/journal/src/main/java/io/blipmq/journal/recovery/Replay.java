@@ -16,15 +16,18 @@ import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.DefinitionCopy;
 import io.blipmq.journal.segment.Definitions;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.IndexBuilder;
 import io.blipmq.journal.segment.IndexWriter;
 import io.blipmq.journal.segment.LogEnd;
 import io.blipmq.journal.segment.RecordView;
+import io.blipmq.journal.segment.ScanEnd;
 import io.blipmq.journal.segment.SealedSegment;
 import io.blipmq.journal.segment.Segment;
 import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentReader;
+import io.blipmq.journal.segment.SegmentScan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -37,7 +40,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-// style: one pass over the log, whose steps share their position in it
 /**
  * Replays the log at startup: passes every record to the reader, in order, and finds where appends
  * continue.
@@ -50,10 +52,10 @@ import java.util.TreeMap;
  *                                          follows: torn tail, cut off
  * </pre>
  *
- * <p>A record is valid if it has the next id and its checksum is right. The tail of the log is
- * where no valid record follows in this segment or a later one. Bytes that a crash leaves there
- * were never confirmed, and are truncated. Any other unreadable bytes are damage. Salvaged damage
- * becomes a gap record in its place, so that the next replay finds a log without holes.
+ * <p>{@link SegmentScan} finds the unreadable ranges. The tail of the log is where no valid record
+ * follows in this segment or a later one. Bytes that a crash leaves there were never confirmed, and
+ * are truncated. Any other unreadable bytes are damage. Salvaged damage becomes a gap record in its
+ * place, so that the next replay finds a log without holes.
  */
 public final class Replay {
 
@@ -73,9 +75,6 @@ public final class Replay {
 
   /** The id that comes next; 0 before the first segment. */
   private long nextId;
-
-  /** Whether the last record was a gap, after which any higher id is valid. */
-  private boolean afterGap;
 
   /** The name of the segment read last, the end of its records, and its size. */
   private String previousName = "";
@@ -130,12 +129,12 @@ public final class Replay {
     List<Long> current = CompactedHeader.current(disk, all);
     sizes.keySet().retainAll(new HashSet<>(current));
     EmptySegments empty = EmptySegments.among(disk, current);
-    Optional<Damage> wiped = empty.damage();
+    Optional<Finding> wiped = empty.damage();
     if (wiped.isPresent()) {
       empty.setAside(wiped.get(), salvage, health);
       if (!empty.earlier().isEmpty()) {
         // Appends must not continue in a compacted segment.
-        sizes.put(wiped.get().segment(), salvage.writeOnlyGap(wiped.get().segment()));
+        sizes.put(wiped.get().segment(), salvage.mend(wiped.get()));
         empty = EmptySegments.among(disk, List.copyOf(sizes.keySet()));
       }
     }
@@ -273,9 +272,9 @@ public final class Replay {
       return true;
     }
     losses.notReplayed(1);
-    String name = SegmentDescriptor.name(first);
-    salvage.setAside(name, 0, 0, new Damage(first, 0, 1, first - 1));
-    sizes.put(1L, salvage.writeOnlyGap(1));
+    var missing = new Finding(Finding.Kind.MISSING, first, 0, 0, 1, first - 1);
+    salvage.setAside(missing);
+    sizes.put(1L, salvage.mend(missing));
     return true;
   }
 
@@ -311,29 +310,21 @@ public final class Replay {
     String name = SegmentDescriptor.name(firstId);
     if (nextId > firstId) {
       // Its ids have been seen already. BlipMQ never writes such a segment.
-      salvage.setAside(name, 0, sizeOf(name), new Damage(firstId, 0, firstId, 0));
+      long size = sizes.getOrDefault(firstId, 0L);
+      salvage.setAside(Finding.atStart(Finding.Kind.REPEATED, firstId, size));
       disk.delete(name);
       sizes.remove(firstId);
       return true;
     }
-    nextId = firstId;
-    afterGap = false;
     messages = messages.next();
     try (SegmentFile file = disk.open(name)) {
-      SegmentReader segment = reading.on(file);
-      if (!SegmentHeaders.isThere(segment)) {
-        if (isUnsynced(index, SegmentDescriptor.HEADER_BYTES, ids)) {
-          cutFrom(index, 0, ids);
-          return false;
-        }
-        var damage = new Damage(firstId, 0, firstId, 0);
-        salvage.setAside(name, 0, SegmentDescriptor.HEADER_BYTES, damage);
-        salvage.writeHeader(name);
-      }
-      long end = readRecords(index, segment, ids);
-      if (end < 0) {
+      var pass = new Pass(name, index, ids);
+      ScanEnd end = SegmentScan.of(reading.on(file), firstId, pass);
+      nextId = end.nextId();
+      if (!unsynced.isEmpty()) {
         return false;
       }
+      boolean afterGap = end.afterGap();
       if (index + 1 < ids.size() && CompactedHeader.read(disk, firstId).isPresent()) {
         // Its ids say nothing about those of the next segment.
         losses.skipped().reclaimed();
@@ -344,9 +335,9 @@ public final class Replay {
       IndexBuilder indexBefore = previousIndex;
       long beforeEnd = previousEnd;
       long beforeSize = previousSize;
-      begun(name, end, segment.size());
-      boolean goesOn = finishSegment(index, segment, ids);
-      if (!goesOn && end <= SegmentDescriptor.HEADER_BYTES) {
+      begun(name, end.end(), reading.size());
+      boolean goesOn = finishSegment(index, Math.max(end.end(), pass.tailEnd), afterGap, ids);
+      if (!goesOn && end.end() <= SegmentDescriptor.HEADER_BYTES) {
         // The segment had no records, and is cut off with the later ones.
         begun(before, beforeEnd, beforeSize);
         previousIndex = indexBefore;
@@ -362,102 +353,100 @@ public final class Replay {
     previousIndex = messages;
   }
 
-  private long sizeOf(String name) throws IOException {
-    try (SegmentFile file = disk.open(name)) {
-      return file.size();
-    }
-  }
+  /** Replays the records of one segment, and acts on the findings between them. */
+  private final class Pass implements SegmentScan.Visitor {
+    private final String name;
+    private final int index;
+    private final List<Long> ids;
 
-  /**
-   * Replays a segment's valid records; returns the position after the last, or −1 if the log was
-   * cut within the segment.
-   */
-  private long readRecords(int index, SegmentReader segment, List<Long> ids) throws IOException {
-    String name = SegmentDescriptor.name(ids.get(index));
-    long at = SegmentDescriptor.HEADER_BYTES;
-    while (true) {
-      long maxId = afterGap ? Long.MAX_VALUE : nextId;
-      int bytes = segment.record(at, nextId, maxId);
-      if (bytes > 0) {
-        show(name, segment, at, bytes);
-        at += bytes;
-      } else if (segment.contentEnd(at) == at) {
-        return at;
+    /** The end of the unreadable bytes after the last record; 0 if there are none. */
+    private long tailEnd;
+
+    Pass(String name, int index, List<Long> ids) {
+      this.name = name;
+      this.index = index;
+      this.ids = ids;
+    }
+
+    @Override
+    public boolean record(long id, long position, ByteBuffer record)
+        throws IOException, MalformedRecordException {
+      show(name, id, position, record);
+      return true;
+    }
+
+    @Override
+    public boolean damage(Finding finding) throws IOException {
+      long from = finding.from();
+      long to = Math.max(finding.to(), SegmentDescriptor.HEADER_BYTES);
+      nextId = finding.firstLostId();
+      if (finding.kind() == Finding.Kind.END) {
+        tailEnd = to;
+      } else if (finding.kind() != Finding.Kind.CONTENT && isUnsynced(index, to, ids)) {
+        if (from > SegmentDescriptor.HEADER_BYTES) {
+          begun(name, from, from);
+        }
+        cutFrom(index, from, ids);
+        return false;
+      } else if (finding.kind() == Finding.Kind.HEADER) {
+        salvage.setAside(Finding.atStart(finding.kind(), finding.segment(), to));
+        salvage.mend(finding);
       } else {
-        long next = segment.findBehind(at, nextId);
-        if (next < 0) {
-          return at;
-        }
-        if (isUnsynced(index, next, ids)) {
-          if (at > SegmentDescriptor.HEADER_BYTES) {
-            begun(name, at, at);
-          }
-          cutFrom(index, at, ids);
-          return -1;
-        }
-        salvageStretch(name, at, next, segment.id(next) - nextId);
-        afterGap = true;
-        nextId++;
-        at = next;
+        salvage.setAside(finding);
+        lose(name, from, nextId);
+        salvage.mend(finding);
+        messages.stageGap(nextId, from);
       }
+      return true;
     }
   }
 
   /**
-   * Truncates or salvages the bytes after a segment's last record, and handles records that are
-   * missing before the next segment. Returns false if the log was cut here.
+   * Truncates or salvages the bytes from a segment's last record up to {@code content}, and handles
+   * records that are missing before the next segment. Returns false if the log was cut here.
    */
-  private boolean finishSegment(int index, SegmentReader segment, List<Long> ids)
+  private boolean finishSegment(int index, long content, boolean afterGap, List<Long> ids)
       throws IOException {
-    long content = segment.contentEnd(previousEnd);
+    long firstId = ids.get(index);
+    long end = previousEnd;
     List<Long> followingIds = ids.subList(index + 1, ids.size());
     if (followingIds.isEmpty()) {
-      salvage.logTornTail(previousName, previousEnd, content, segment.size());
-      if (content > previousEnd) {
-        truncate();
+      salvage.logTornTail(previousName, end, content, previousSize);
+      if (content > end) {
+        mendEnd(new Finding(Finding.Kind.TORN_TAIL, firstId, end, content, nextId, 0));
       }
       return true;
     }
     long following = followingIds.stream().filter(id -> id >= nextId).findFirst().orElse(nextId);
     long lost = afterGap ? 0 : following - nextId;
     if (lost > 0 && isUnsynced(index + 1, SegmentDescriptor.HEADER_BYTES, ids)) {
-      cutFrom(index, previousEnd, ids);
+      cutFrom(index, end, ids);
       return false;
     }
-    long firstId = ids.get(index);
-    if (lost > 0
-        && !audit(firstId).holes().containsKey(previousEnd)
-        && wereReclaimed(following, ids)) {
+    if (lost > 0 && !audit(firstId).holes().containsKey(end) && wereReclaimed(following, ids)) {
       losses.skipped().reclaimed();
-    } else if (content > previousEnd || lost > 0) {
-      var damage = new Damage(firstId, previousEnd, nextId, lost);
-      salvage.setAside(previousName, previousEnd, content, damage);
-      truncate();
+    } else if (content > end || lost > 0) {
+      var kind = lost > 0 ? Finding.Kind.MISSING : Finding.Kind.END;
+      var finding = new Finding(kind, firstId, end, content, nextId, lost);
+      salvage.setAside(finding);
+      mendEnd(finding);
       if (lost > 0) {
-        salvage.writeGap(previousName, previousEnd, RecordDescriptor.MIN_BYTES, nextId);
-        lose(previousName, previousEnd, nextId);
-        begun(
-            previousName,
-            previousEnd + RecordDescriptor.MIN_BYTES,
-            previousEnd + RecordDescriptor.MIN_BYTES);
-        sizes.put(firstId, previousSize);
+        lose(previousName, end, nextId);
         nextId++;
-        afterGap = true;
       }
     }
     return true;
   }
 
-  private void truncate() throws IOException {
-    salvage.truncate(previousName, previousEnd);
-    previousSize = previousEnd;
-    sizes.put(SegmentDescriptor.firstId(previousName).orElseThrow(), previousSize);
+  private void mendEnd(Finding finding) throws IOException {
+    long size = salvage.mend(finding);
+    begun(previousName, size, size);
+    sizes.put(finding.segment(), size);
   }
 
-  private void show(String name, SegmentReader segment, long at, int bytes) throws IOException {
-    long id = segment.id(at);
-    nextId = id + 1;
-    ByteBuffer payload = segment.bytes(at, bytes);
+  private void show(String name, long id, long at, ByteBuffer payload)
+      throws IOException, MalformedRecordException {
+    int bytes = payload.remaining();
     marks.see(id, at, payload);
     checkpoints.add(bytes);
     if (view.on(payload)) {
@@ -467,25 +456,20 @@ public final class Replay {
       messages.publish();
     }
     byte type = payload.get(payload.position() + RecordDescriptor.TYPE_OFFSET);
-    afterGap = type == RecordDescriptor.GAP;
-    if (afterGap) {
+    if (type == RecordDescriptor.GAP) {
       messages.stageGap(id, at);
       lose(name, at, id);
-    } else {
-      for (Definitions.Entry lost : copy.missingBefore(id)) {
-        deliver(name, lost.record(), lost.id(), RecordCodec.bytes(lost.record()));
-      }
+      return;
     }
-    if (afterGap || type == RecordDescriptor.SYNCED || type == RecordDescriptor.SEGMENTS) {
+    for (Definitions.Entry lost : copy.missingBefore(id)) {
+      deliver(name, lost.record(), lost.id(), RecordCodec.bytes(lost.record()));
+    }
+    if (type == RecordDescriptor.SYNCED || type == RecordDescriptor.SEGMENTS) {
       return;
     }
     payload.position(payload.position() + RecordDescriptor.HEADER_BYTES);
     try {
       deliver(name, RecordDecoder.decode(payload), id, bytes);
-    } catch (MalformedRecordException e) {
-      nextId = id;
-      salvageStretch(name, at, at + bytes, 1);
-      nextId = id + 1;
     } catch (NewerRecordException e) {
       throw new BlipException.StorageFailed(
           ("record %d at %d of segment %s in %s has %s, which this BlipMQ does not"
@@ -499,13 +483,5 @@ public final class Replay {
     names.see(record);
     losses.see(record);
     reader.read(record, bytes);
-  }
-
-  private void salvageStretch(String name, long from, long to, long lost) throws IOException {
-    long segment = SegmentDescriptor.firstId(name).orElseThrow();
-    salvage.setAside(name, from, to, new Damage(segment, from, nextId, lost));
-    lose(name, from, nextId);
-    salvage.writeGap(name, from, to - from, nextId);
-    messages.stageGap(nextId, from);
   }
 }

@@ -1,6 +1,7 @@
 package io.blipmq.journal.recovery;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
@@ -10,14 +11,19 @@ import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.Markers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Locale;
 import java.util.zip.CRC32;
 
-/** Saves damaged ranges to files and repairs their segments, or refuses to start. */
+/**
+ * Acts on findings, for a start and for the offline repair: saves damaged ranges to files and
+ * repairs their segments, or refuses to start.
+ */
 public final class Salvage {
   private static final Logger LOG = Logger.of(Salvage.class);
   private static final int COPY_BYTES = 1 << 20;
@@ -37,7 +43,11 @@ public final class Salvage {
    *
    * @throws BlipException.StorageFailed if the recovery policy is to stop instead
    */
-  void setAside(String segment, long from, long to, Damage damage) throws IOException {
+  void setAside(Finding finding) throws IOException {
+    String segment = SegmentDescriptor.name(finding.segment());
+    long from = finding.from();
+    long to = finding.to();
+    Damage damage = Damage.of(finding);
     if (policy == RecoveryPolicy.STRICT) {
       health.refuseDamage();
       throw new BlipException.StorageFailed(
@@ -123,6 +133,18 @@ public final class Salvage {
   }
 
   /**
+   * Durably copies a finding's range to the named file, unless that file exists: a repair that was
+   * killed and is run again may find the segment changed. Only a complete copy gets the name.
+   */
+  public void keepOnce(Finding finding, String file) throws IOException {
+    if (!disk.holds(file)) {
+      copy(SegmentDescriptor.name(finding.segment()), finding.from(), finding.to(), file + ".part");
+      disk.rename(file + ".part", file);
+      disk.syncFolder();
+    }
+  }
+
+  /**
    * Saves the unsynced bytes that a power cut left after a hole, and truncates the segment. Deletes
    * the segment if it has no records left.
    */
@@ -168,9 +190,36 @@ public final class Salvage {
   }
 
   /**
-   * Overwrites a range with a gap record, which stands for the given id and possibly later ones.
+   * Durably applies a finding's {@link Remedy}, but builds no index. Save the bytes first.
+   *
+   * @return the position after the repaired part, which is the segment's size if nothing follows
    */
-  public void writeGap(String segment, long at, long bytes, long id) throws IOException {
+  public long mend(Finding finding) throws IOException {
+    String name = SegmentDescriptor.name(finding.segment());
+    long from = finding.from();
+    long id = finding.firstLostId();
+    return switch (Remedy.of(finding)) {
+      case HEADER -> writeHeader(name);
+      case GAP -> writeGap(name, from, finding.to() - from, id);
+      case GAP_AT_END -> writeGap(name, truncate(name, from), RecordDescriptor.MIN_BYTES, id);
+      case ONLY_GAP -> writeOnlyGap(id);
+      case CUT -> truncate(name, from);
+      case DELETE -> {
+        disk.delete(name);
+        IndexWriter.discard(disk, finding.segment());
+        disk.syncFolder();
+        yield 0;
+      }
+      case ACCEPT_END -> {
+        Markers.clear(disk, JournalMarker.CLEAN_END);
+        yield from;
+      }
+      case INDEX -> from;
+    };
+  }
+
+  /** Overwrites a range with a gap record, for the given id and possibly later ones. */
+  private long writeGap(String segment, long at, long bytes, long id) throws IOException {
     IndexWriter.discard(disk, SegmentDescriptor.firstId(segment).orElseThrow());
     ByteBuffer gap = ByteBuffer.allocate(Math.toIntExact(bytes)).order(ByteOrder.LITTLE_ENDIAN);
     gap.position(RecordDescriptor.HEADER_BYTES);
@@ -179,28 +228,18 @@ public final class Salvage {
         .position(gap.limit());
     RecordDescriptor.finish(gap, 0, id, new CRC32());
     write(segment, gap.flip(), at);
+    return at + bytes;
   }
 
-  /** Creates a segment that holds only a gap record; returns its size. */
-  public long writeOnlyGap(long segment) throws IOException {
+  private long writeOnlyGap(long segment) throws IOException {
     String name = SegmentDescriptor.name(segment);
     disk.create(name).close();
-    writeHeader(name);
-    writeGap(name, SegmentDescriptor.HEADER_BYTES, RecordDescriptor.MIN_BYTES, segment);
+    long size = writeGap(name, writeHeader(name), RecordDescriptor.MIN_BYTES, segment);
     disk.syncFolder();
-    return SegmentDescriptor.HEADER_BYTES + RecordDescriptor.MIN_BYTES;
+    return size;
   }
 
-  /** Truncates a segment and appends a gap record with the given id; returns the new size. */
-  public long writeGapAtEnd(long segment, long at, long id) throws IOException {
-    String name = SegmentDescriptor.name(segment);
-    truncate(name, at);
-    writeGap(name, at, RecordDescriptor.MIN_BYTES, id);
-    return at + RecordDescriptor.MIN_BYTES;
-  }
-
-  /** Overwrites a segment's header. */
-  public void writeHeader(String segment) throws IOException {
+  private long writeHeader(String segment) throws IOException {
     ByteBuffer header =
         ByteBuffer.allocate(SegmentDescriptor.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     SegmentDescriptor.putHeader(header);
@@ -209,6 +248,7 @@ public final class Salvage {
         segment,
         CompactedHeader.read(disk, id).map(CompactedHeader::encode).orElse(header.flip()),
         0);
+    return SegmentDescriptor.HEADER_BYTES;
   }
 
   private void write(String segment, ByteBuffer bytes, long at) throws IOException {
@@ -219,11 +259,12 @@ public final class Salvage {
   }
 
   /** Durably truncates a segment, and discards its index. */
-  public void truncate(String segment, long size) throws IOException {
+  private long truncate(String segment, long size) throws IOException {
     IndexWriter.discard(disk, SegmentDescriptor.firstId(segment).orElseThrow());
     try (SegmentFile file = disk.open(segment)) {
       file.truncate(size);
       file.sync();
     }
+    return size;
   }
 }

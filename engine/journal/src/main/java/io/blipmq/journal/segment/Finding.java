@@ -1,7 +1,8 @@
 package io.blipmq.journal.segment;
 
 /**
- * Damage or another irregularity in a journal's folder.
+ * Damage or another irregularity in a journal's folder. A start and the offline tool both describe
+ * what they find in this form.
  *
  * @param kind the kind of irregularity
  * @param segment the first id of the affected segment
@@ -27,7 +28,7 @@ public record Finding(
     CHECKSUM(true, "a checksum is wrong"),
     /** A record has a matching checksum, but is malformed. */
     CONTENT(true, "a record is malformed"),
-    /** The end of a segment is unreadable, and it is not the last segment. */
+    /** No valid record follows in the segment. At the end of the log, this is a torn tail. */
     END(true, "the end of the segment cannot be read"),
     /** Records between two segments are missing. */
     MISSING(true, "a segment, or the end of one, is missing"),
@@ -70,6 +71,26 @@ public record Finding(
     public String text() {
       return text;
     }
+  }
+
+  /** Creates a finding whose content is unknown. */
+  public Finding(Kind kind, long segment, long from, long to, long firstLostId, long lostRecords) {
+    this(kind, segment, from, to, firstLostId, lostRecords, "");
+  }
+
+  /** Returns a finding that loses no record, about a segment's first bytes. */
+  public static Finding atStart(Kind kind, long segment, long bytes) {
+    return new Finding(kind, segment, 0, bytes, segment, 0);
+  }
+
+  /** Returns this finding with another verdict. */
+  public Finding as(Kind verdict) {
+    return new Finding(verdict, segment, from, to, firstLostId, lostRecords, apparent);
+  }
+
+  /** Returns this finding with an apparent content. */
+  public Finding appearingAs(String content) {
+    return new Finding(kind, segment, from, to, firstLostId, lostRecords, content);
   }
 
   /** Describes the lost records. */

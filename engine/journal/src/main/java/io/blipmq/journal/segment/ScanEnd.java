@@ -6,6 +6,5 @@ package io.blipmq.journal.segment;
  * @param nextId the id after the last valid record
  * @param afterGap whether that record was a gap, after which any higher id is valid
  * @param end the position after the last valid record
- * @param size the size of the file
  */
-public record ScanEnd(long nextId, boolean afterGap, long end, long size) {}
+public record ScanEnd(long nextId, boolean afterGap, long end) {}

@@ -111,24 +111,30 @@ public final class SegmentAudit {
   }
 
   private void scan() throws IOException {
-    long at = recordsEnd;
-    while (at >= 0 && at < reader.size()) {
-      int bytes = reader.record(at, segment, Long.MAX_VALUE);
-      if (bytes == 0) {
-        at = reader.contentEnd(at) == at ? -1 : reader.findBehind(at, nextId);
-        if (at >= 0) {
-          add(new Hole(Kind.DAMAGE, recordsEnd, at, nextId, reader.id(at) - nextId));
-        }
-        continue;
-      }
-      nextId = reader.id(at) + 1;
-      afterGap = RecordDescriptor.isGap(reader.bytes(at, bytes));
-      if (afterGap) {
-        add(new Hole(Kind.GAP, at, at + bytes, nextId - 1, 1));
-      }
-      at += bytes;
-      recordsEnd = at;
-    }
+    var visitor =
+        new SegmentScan.Visitor() {
+          @Override
+          public boolean record(long id, long position, ByteBuffer record) {
+            if (RecordDescriptor.isGap(record)) {
+              add(new Hole(Kind.GAP, position, position + record.remaining(), id, 1));
+            }
+            return true;
+          }
+
+          @Override
+          public boolean damage(Finding one) {
+            if (one.kind() == Finding.Kind.CHECKSUM) {
+              add(
+                  new Hole(
+                      Kind.DAMAGE, one.from(), one.to(), one.firstLostId(), one.lostRecords()));
+            }
+            return true;
+          }
+        };
+    ScanEnd end = SegmentScan.inAnyOrder(reader, segment, visitor);
+    recordsEnd = end.end();
+    nextId = end.nextId();
+    afterGap = end.afterGap();
   }
 
   private void add(Hole hole) {

@@ -175,7 +175,7 @@ public final class SegmentReader {
    * Finds the record after a damaged one: by the damaged record's length if that leads to the next
    * id, and otherwise by searching. Returns −1 if there is none.
    */
-  public long findBehind(long damaged, long damagedId) throws IOException {
+  long findBehind(long damaged, long damagedId) throws IOException {
     if (damaged + RecordDescriptor.HEADER_BYTES <= size) {
       ByteBuffer header = bytes(damaged, RecordDescriptor.HEADER_BYTES);
       int length = header.getInt(header.position() + RecordDescriptor.LENGTH_OFFSET);

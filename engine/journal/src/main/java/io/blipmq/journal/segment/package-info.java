@@ -6,6 +6,7 @@
  *   LogSegments, Checkpoints, Reclaimed      what is on disk
  *   Segment                                  the active segment
  *   SegmentReader ─▶ RecordView              its records
+ *   SegmentAudit ─▶ SegmentScan ─▶ Finding   its unreadable ranges
  *   SegmentIndexes ─┬─▶ IndexBuilder ─▶ IndexWriter     where each partition's messages are
  *                   └─▶ SegmentIndex
  * </pre>

@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Separates damage from harmless findings, by the same rules as the broker's recovery. Unreadable
- * bytes with no valid record after them are a torn tail. A hole in unsynced data comes from a power
- * cut. Ids that are missing before the fallback checkpoint, and belong to no segment that it lists,
- * were deleted on purpose.
+ * Separates damage from harmless findings, once the whole journal has been read. Unreadable bytes
+ * with no valid record after them are a torn tail. A hole in unsynced data comes from a power cut.
+ * Ids that are missing before the fallback checkpoint, and belong to no segment that it lists, were
+ * deleted on purpose.
+ *
+ * <p>A start must decide while it replays. {@code DamageVerdictTest} compares the two verdicts.
  */
 final class DamageClassifier {
   private final List<SegmentSummary> segments;
@@ -32,9 +34,9 @@ final class DamageClassifier {
       if (finding.kind() == Finding.Kind.MISSING
           && finding.firstLostId() < chainBegin
           && !isBehindBadEnd(finding, found)) {
-        judged.add(as(Finding.Kind.DELETED, finding));
+        judged.add(finding.as(Finding.Kind.DELETED));
       } else if (finding.kind() == Finding.Kind.END && finding.segment() >= lastWithRecords) {
-        judged.add(as(Finding.Kind.TORN_TAIL, finding));
+        judged.add(finding.as(Finding.Kind.TORN_TAIL));
       } else if (finding.segment() <= lastWithRecords || hasContent(finding, found)) {
         judged.add(finding);
       }
@@ -93,9 +95,9 @@ final class DamageClassifier {
   private void addIndexes(List<Finding> judged) {
     for (SegmentSummary segment : segments) {
       if (segment.index() == IndexState.MISSING) {
-        judged.add(new Finding(Finding.Kind.NO_INDEX, segment.segment(), 0, 0, 0, 0, ""));
+        judged.add(new Finding(Finding.Kind.NO_INDEX, segment.segment(), 0, 0, 0, 0));
       } else if (segment.index() == IndexState.BAD) {
-        judged.add(new Finding(Finding.Kind.BAD_INDEX, segment.segment(), 0, 0, 0, 0, ""));
+        judged.add(new Finding(Finding.Kind.BAD_INDEX, segment.segment(), 0, 0, 0, 0));
       }
     }
   }
@@ -106,7 +108,7 @@ final class DamageClassifier {
             finding.firstLostId() > syncedThrough
                     && !compacted.contains(finding.segment())
                     && isHole(finding, judged)
-                ? as(Finding.Kind.UNSYNCED, finding)
+                ? finding.as(Finding.Kind.UNSYNCED)
                 : finding)
         .toList();
   }
@@ -125,16 +127,5 @@ final class DamageClassifier {
       case CONTENT, LOST, REPEATED, TORN_TAIL, LOST_END, UNSYNCED, DELETED, NO_INDEX, BAD_INDEX ->
           false;
     };
-  }
-
-  private static Finding as(Finding.Kind kind, Finding finding) {
-    return new Finding(
-        kind,
-        finding.segment(),
-        finding.from(),
-        finding.to(),
-        finding.firstLostId(),
-        finding.lostRecords(),
-        finding.apparent());
   }
 }

@@ -2,6 +2,7 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.segment.Finding;
 import java.util.List;
 import java.util.Objects;
 
@@ -68,7 +69,7 @@ final class Export implements ScanVisitor {
   }
 
   @Override
-  public void damage(DamagedStretch stretch) {
-    visitor.damage(stretch);
+  public void damage(Finding finding) {
+    visitor.damage(finding);
   }
 }

@@ -2,7 +2,9 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.DefinitionCopy;
+import io.blipmq.journal.segment.Finding;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +43,7 @@ final class FolderReader {
         return;
       }
       range.last = i == segments.size() - 1;
-      range.compacted = folder.compacted(segment).isPresent();
+      range.compacted = CompactedHeader.read(folder.disk(), segment).isPresent();
       if (!before) {
         progress.at(done, total);
         var ignored = folder.scan(segment, range);
@@ -58,16 +60,20 @@ final class FolderReader {
     for (int i = segments.size() - 1; i > 0; i--) {
       Optional<Long> checkpoint = checkpoint(segments.get(i));
       if (checkpoint.isPresent()) {
-        var learner = new Learner(group, checkpoint.get(), folder.definitions(segments.get(i)));
+        var learner = new Learner(group, checkpoint.get(), definitions(segments.get(i)));
         read(segments.get(i), Long.MAX_VALUE, learner, progress);
         if (learner.complete) {
           return learner.state;
         }
       }
     }
-    var learner = new Learner(group, 0, folder.definitions(0));
+    var learner = new Learner(group, 0, definitions(0));
     read(0, Long.MAX_VALUE, learner, progress);
     return learner.state;
+  }
+
+  private DefinitionCopy definitions(long fromId) throws IOException {
+    return new DefinitionCopy(DefinitionCopy.read(folder.disk()), fromId);
   }
 
   /** Returns the number of the checkpoint that begins the segment, if one does. */
@@ -111,9 +117,9 @@ final class FolderReader {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
-      if (!last || stretch.kind() != DamagedStretch.Kind.END) {
-        visitor.damage(stretch);
+    public void damage(Finding finding) {
+      if (!last || finding.kind() != Finding.Kind.END) {
+        visitor.damage(finding);
       }
     }
   }
@@ -169,7 +175,7 @@ final class FolderReader {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
+    public void damage(Finding finding) {
       // Damage is reported by the pass that visits the records.
     }
   }
@@ -185,7 +191,7 @@ final class FolderReader {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
+    public void damage(Finding finding) {
       // A checkpoint whose beginning cannot be read does not count.
     }
   }

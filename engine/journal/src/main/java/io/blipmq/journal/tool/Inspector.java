@@ -1,7 +1,7 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.recovery.CleanEnd;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.LostOffsets;
 import io.blipmq.journal.segment.CompactedHeader;
@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  * {@link DamageClassifier}.
  */
 final class Inspector {
+  private static final int MAX_FINDINGS = 100_000;
   private static final int MAX_EXPLAINED = 1_000;
 
   private final OfflineFolder folder;
@@ -46,7 +47,8 @@ final class Inspector {
   private final List<SegmentAudit.Range> explained = new ArrayList<>();
 
   private long moreExplained;
-  private final FindingList findings = new FindingList();
+  private final List<Finding> findings = new ArrayList<>();
+  private long moreFindings;
 
   /** The segments that must exist, by their first ids. */
   private final SortedMap<Long, ListedSegment> listed = new TreeMap<>();
@@ -107,7 +109,7 @@ final class Inspector {
       if (expected != null && expected.state() == ListedSegment.State.REPLACED) {
         lost(expected, 0, bytes, segment);
       } else if (nextId > segment) {
-        findings.add(new Finding(Finding.Kind.REPEATED, segment, 0, bytes, segment, 0, ""));
+        add(Finding.atStart(Finding.Kind.REPEATED, segment, bytes));
       } else {
         read(segment, bytes, i == segments.size() - 1);
       }
@@ -115,6 +117,14 @@ final class Inspector {
     }
     progress.at(total, total);
     return conclude();
+  }
+
+  private void add(Finding finding) {
+    if (findings.size() < MAX_FINDINGS) {
+      findings.add(finding);
+    } else {
+      moreFindings++;
+    }
   }
 
   private List<ListedSegment> missingBetween(long before, long segment) {
@@ -126,7 +136,7 @@ final class Inspector {
   /** Reports a listed segment's records as lost, from an id on. */
   private void lost(ListedSegment of, long from, long to, long firstId) {
     long records = of.nextId() - firstId;
-    findings.add(new Finding(Finding.Kind.LOST, of.segment(), from, to, firstId, records, ""));
+    add(new Finding(Finding.Kind.LOST, of.segment(), from, to, firstId, records));
     hole(of.segment(), from, firstId);
     toldRecords += records;
   }
@@ -135,7 +145,7 @@ final class Inspector {
     if (segment > nextId && !afterGap && !(summaries.isEmpty() && segment == 1)) {
       missing(segment);
     }
-    Optional<CompactedHeader> header = folder.compacted(segment);
+    Optional<CompactedHeader> header = CompactedHeader.read(folder.disk(), segment);
     if (header.isPresent()) {
       compacted.add(segment);
       openCheckpoint = 0;
@@ -178,9 +188,7 @@ final class Inspector {
       return;
     }
     long before = summaries.isEmpty() ? segment : summaries.getLast().segment();
-    findings.add(
-        new Finding(
-            Finding.Kind.MISSING, before, recordsEnd, recordsEnd, first, segment - first, ""));
+    add(new Finding(Finding.Kind.MISSING, before, recordsEnd, recordsEnd, first, segment - first));
     if (summaries.isEmpty()) {
       lost.gap(first);
     } else {
@@ -196,7 +204,7 @@ final class Inspector {
     SegmentAudit audit = audited.get(segment);
     if (audit == null) {
       try {
-        audit = folder.audit(segment, from == 0 ? 0 : folder.size(segment));
+        audit = SegmentAudit.of(folder.disk(), segment, from == 0 ? 0 : folder.size(segment), 0);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -225,12 +233,11 @@ final class Inspector {
             .toList();
     List<Finding> judged =
         new ArrayList<>(
-            new DamageClassifier(segments, compacted, syncedThrough).of(findings.list()));
-    Optional<Damage> wiped = folder.wiped();
+            new DamageClassifier(segments, compacted, syncedThrough).of(findings));
+    Optional<Finding> wiped = folder.wiped();
     if (wiped.isPresent()) {
-      long first = wiped.get().segment();
-      judged.removeIf(finding -> finding.segment() >= first);
-      judged.add(new Finding(Finding.Kind.LOST, first, 0, 0, first, wiped.get().lostRecords(), ""));
+      judged.removeIf(finding -> finding.segment() >= wiped.get().segment());
+      judged.add(wiped.get());
     } else {
       lostEnd(judged).ifPresent(judged::add);
     }
@@ -251,7 +258,7 @@ final class Inspector {
     return new Inspection(
         segments,
         judged,
-        findings.more(),
+        moreFindings,
         offsets,
         lost.more() + moreExplained,
         folder.setAside(),
@@ -267,7 +274,7 @@ final class Inspector {
             .mapToLong(Finding::firstLostId)
             .min()
             .orElse(nextId);
-    long missing = folder.missingAtEnd(firstLostId);
+    long missing = CleanEnd.missing(folder.disk(), firstLostId);
     return missing == 0
         ? Optional.empty()
         : Optional.of(
@@ -277,8 +284,7 @@ final class Inspector {
                 recordsEnd,
                 recordsEnd,
                 firstLostId,
-                missing,
-                ""));
+                missing));
   }
 
   /** One pass over one segment. */
@@ -317,20 +323,17 @@ final class Inspector {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
+    public void damage(Finding found) {
       tally.damaged();
-      if (stretch.kind() != DamagedStretch.Kind.HEADER) {
-        hole(stretch.segment(), stretch.from(), stretch.firstLostId());
+      try {
+        String apparent = folder.apparent(found).map(names::describe).orElse("");
+        if (found.kind() != Finding.Kind.HEADER) {
+          hole(found.segment(), found.from(), found.firstLostId());
+        }
+        add(found.appearingAs(apparent));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
-      findings.add(
-          new Finding(
-              Finding.Kind.valueOf(stretch.kind().name()),
-              stretch.segment(),
-              stretch.from(),
-              stretch.to(),
-              stretch.firstLostId(),
-              stretch.lostRecords(),
-              stretch.apparent().map(names::describe).orElse("")));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.api.Message;
+import io.blipmq.journal.segment.Finding;
 
 /** Receives messages, in the order of the log. */
 public interface MessageVisitor {
@@ -14,5 +15,5 @@ public interface MessageVisitor {
   boolean delayed(String topic, long dueMillis, Message message);
 
   /** Receives an unreadable range, unless it is a torn tail. */
-  void damage(DamagedStretch stretch);
+  void damage(Finding finding);
 }

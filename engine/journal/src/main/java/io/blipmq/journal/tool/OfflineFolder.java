@@ -3,24 +3,25 @@ package io.blipmq.journal.tool;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.FolderLock;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.ReadOnlyDisk;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.CheckpointFinder;
-import io.blipmq.journal.recovery.CleanEnd;
 import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.EmptySegments;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.ListedSegments;
 import io.blipmq.journal.recovery.SyncMarks;
 import io.blipmq.journal.segment.CompactedHeader;
-import io.blipmq.journal.segment.DefinitionCopy;
+import io.blipmq.journal.segment.Finding;
 import io.blipmq.journal.segment.ScanEnd;
-import io.blipmq.journal.segment.SegmentAudit;
+import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentReader;
+import io.blipmq.journal.segment.SegmentScan;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -39,12 +40,11 @@ public final class OfflineFolder implements AutoCloseable {
 
   private final Disk disk;
   private final Optional<FolderLock> lock;
-  private final SegmentScan scan;
+  private final SegmentReader reader = new SegmentReader();
 
   private OfflineFolder(Disk disk, Optional<FolderLock> lock) {
     this.disk = disk;
     this.lock = lock;
-    scan = new SegmentScan(disk);
   }
 
   /**
@@ -92,6 +92,10 @@ public final class OfflineFolder implements AutoCloseable {
     }
   }
 
+  Disk disk() {
+    return disk;
+  }
+
   /** Returns whether this instance holds the folder's lock. */
   public boolean isLocked() {
     return lock.isPresent();
@@ -105,11 +109,6 @@ public final class OfflineFolder implements AutoCloseable {
             .flatMap(name -> SegmentDescriptor.firstId(name).stream().boxed())
             .sorted()
             .toList());
-  }
-
-  /** Returns a segment's header if the segment is compacted. */
-  Optional<CompactedHeader> compacted(long segment) throws IOException {
-    return CompactedHeader.read(disk, segment);
   }
 
   /** Returns a segment's file name. */
@@ -135,7 +134,16 @@ public final class OfflineFolder implements AutoCloseable {
    * @throws BlipException.StorageFailed if a newer BlipMQ wrote it
    */
   public ScanEnd scan(long segment, ScanVisitor visitor) throws IOException {
-    return scan.scan(segment, visitor);
+    var _ = SegmentHeaders.check(disk, segment);
+    try (SegmentFile file = disk.open(SegmentDescriptor.name(segment))) {
+      return SegmentScan.of(
+          reader.on(file), segment, new SegmentDecoder(disk.place(), segment, visitor));
+    }
+  }
+
+  /** Returns what a range seems to have held, if the running scan has just reported it. */
+  Optional<LogRecord> apparent(Finding range) throws IOException {
+    return SegmentDecoder.apparent(reader, range);
   }
 
   /** Returns the segments that must exist before the checkpoint where recovery would begin. */
@@ -151,30 +159,8 @@ public final class OfflineFolder implements AutoCloseable {
   }
 
   /** Returns the damage if the newest segments are gone in a way that no crash explains. */
-  Optional<Damage> wiped() throws IOException {
+  Optional<Finding> wiped() throws IOException {
     return EmptySegments.among(disk, segments()).damage();
-  }
-
-  /**
-   * Returns how many records of the last clean stop are missing from a journal with this next id.
-   */
-  long missingAtEnd(long nextId) throws IOException {
-    return CleanEnd.missing(disk, nextId);
-  }
-
-  /** Returns the id of the last record at the last clean stop; 0 if unknown. */
-  long cleanEnd() throws IOException {
-    return CleanEnd.lastId(disk);
-  }
-
-  /** Returns the copy of the definitions, for a pass over the log from an id on. */
-  DefinitionCopy definitions(long fromId) throws IOException {
-    return new DefinitionCopy(DefinitionCopy.read(disk), fromId);
-  }
-
-  /** Audits a sealed segment's bytes up to {@code end}. */
-  SegmentAudit audit(long segment, long end) throws IOException {
-    return SegmentAudit.of(disk, segment, end, 0);
   }
 
   /** Returns the state of a sealed segment's index. */

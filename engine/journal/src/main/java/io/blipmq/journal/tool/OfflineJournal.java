@@ -2,6 +2,8 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.recovery.CleanEnd;
+import io.blipmq.journal.segment.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -42,7 +44,7 @@ public final class OfflineJournal implements AutoCloseable {
    * damage even if no sync mark follows it.
    */
   public Inspection inspectForSalvage(Progress progress) throws IOException {
-    return Inspector.inspect(folder, folder.cleanEnd(), progress);
+    return Inspector.inspect(folder, CleanEnd.lastId(folder.disk()), progress);
   }
 
   /** Visits the records in a range of ids, both ends included. */
@@ -86,8 +88,8 @@ public final class OfflineJournal implements AutoCloseable {
     }
 
     @Override
-    public void damage(DamagedStretch stretch) {
-      visitor.damage(stretch);
+    public void damage(Finding finding) {
+      visitor.damage(finding);
     }
   }
 }

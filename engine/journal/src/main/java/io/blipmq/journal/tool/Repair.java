@@ -1,14 +1,23 @@
 package io.blipmq.journal.tool;
 
-import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.FileDisk;
+import io.blipmq.journal.recovery.CleanEnd;
+import io.blipmq.journal.recovery.JournalHealth;
+import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.journal.recovery.Salvage;
 import io.blipmq.journal.segment.Finding;
+import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.SegmentAudit;
+import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -18,10 +27,17 @@ import java.util.Set;
  * brokers out while it is open. Use one thread, and do not interrupt it.
  */
 public final class Repair implements AutoCloseable {
-  private final SegmentRepairer repairer;
+  private final Disk disk;
+  private final OfflineFolder folder;
+  private final Salvage salvage;
 
-  private Repair(SegmentRepairer repairer) {
-    this.repairer = repairer;
+  /** Each changed segment as it was, so that its new index can keep the lost offsets. */
+  private final Map<Long, SegmentAudit> audits = new HashMap<>();
+
+  private Repair(Disk disk) {
+    this.disk = disk;
+    folder = OfflineFolder.of(disk);
+    salvage = new Salvage(disk, RecoveryPolicy.SALVAGE, new JournalHealth(disk.place()));
   }
 
   /**
@@ -30,12 +46,13 @@ public final class Repair implements AutoCloseable {
    * @throws IOException with a message for the operator, if there is none or a broker holds it
    */
   public static Repair open(Path folder) throws IOException {
-    return new Repair(SegmentRepairer.of(folder));
+    OfflineFolder.requireJournal(folder);
+    return new Repair(FileDisk.open(folder));
   }
 
   /** Reads and verifies the whole journal. */
   public Inspection inspect(Progress progress) throws IOException {
-    return Inspector.inspect(repairer.reading(), repairer.reading().cleanEnd(), progress);
+    return Inspector.inspect(folder, CleanEnd.lastId(disk), progress);
   }
 
   /** Returns the steps that would repair the journal, in order. */
@@ -46,8 +63,10 @@ public final class Repair implements AutoCloseable {
             .filter(finding -> finding.kind() == Finding.Kind.UNSYNCED)
             .findFirst();
     for (Finding finding : inspection.findings()) {
-      if (cut.isEmpty() || isBefore(finding, cut.get())) {
-        step(finding).ifPresent(steps::add);
+      boolean needsStep =
+          finding.kind() != Finding.Kind.DELETED && finding.kind() != Finding.Kind.UNSYNCED;
+      if (needsStep && (cut.isEmpty() || isBefore(finding, cut.get()))) {
+        steps.add(new RepairStep(finding));
       }
     }
     long lastSealed = cut.map(Finding::segment).orElse(inspection.segments().getLast().segment());
@@ -81,76 +100,23 @@ public final class Repair implements AutoCloseable {
     }
     for (long segment : changed) {
       if (segment < lastSealed && made.add(segment)) {
-        var finding = new Finding(Finding.Kind.BAD_INDEX, segment, 0, 0, 0, 0, "");
-        steps.add(new RepairStep(finding, RepairStep.Action.INDEX, ""));
+        steps.add(new RepairStep(new Finding(Finding.Kind.BAD_INDEX, segment, 0, 0, 0, 0)));
       }
     }
-  }
-
-  private static Optional<RepairStep> step(Finding finding) {
-    return switch (finding.kind()) {
-      case CHECKSUM, CONTENT ->
-          Optional.of(new RepairStep(finding, RepairStep.Action.GAP, damageFile(finding)));
-      case HEADER ->
-          Optional.of(new RepairStep(finding, RepairStep.Action.HEADER, damageFile(finding)));
-      case END -> Optional.of(new RepairStep(finding, RepairStep.Action.CUT, damageFile(finding)));
-      case REPEATED ->
-          Optional.of(new RepairStep(finding, RepairStep.Action.DELETE, damageFile(finding)));
-      case TORN_TAIL ->
-          Optional.of(new RepairStep(finding, RepairStep.Action.CUT, cutFile("torn", finding)));
-      case MISSING -> {
-        boolean first = finding.segment() > finding.firstLostId();
-        yield Optional.of(
-            new RepairStep(
-                finding,
-                first ? RepairStep.Action.ONLY_GAP : RepairStep.Action.GAP_AT_END,
-                damageFile(finding)));
-      }
-      case LOST ->
-          Optional.of(
-              new RepairStep(
-                  finding,
-                  finding.from() == 0 ? RepairStep.Action.ONLY_GAP : RepairStep.Action.GAP_AT_END,
-                  damageFile(finding)));
-      case NO_INDEX, BAD_INDEX -> Optional.of(new RepairStep(finding, RepairStep.Action.INDEX, ""));
-      case LOST_END ->
-          Optional.of(new RepairStep(finding, RepairStep.Action.ACCEPT_END, damageFile(finding)));
-      case DELETED, UNSYNCED -> Optional.empty();
-    };
   }
 
   /** Truncates the log at a hole that a power cut left. The data after it was never durable. */
   private static void cutFrom(Finding from, Inspection inspection, List<RepairStep> steps) {
     for (SegmentSummary segment : inspection.segments()) {
-      if (segment.segment() >= from.segment()) {
-        boolean partly =
-            segment.segment() == from.segment() && from.from() > OfflineFolder.HEADER_BYTES;
-        var cut =
-            new Finding(
-                Finding.Kind.UNSYNCED,
-                segment.segment(),
-                partly ? from.from() : 0,
-                segment.bytes(),
-                partly ? from.firstLostId() : segment.segment(),
-                0,
-                "");
-        steps.add(
-            new RepairStep(
-                cut,
-                partly ? RepairStep.Action.CUT : RepairStep.Action.DELETE,
-                cutFile("unsynced", cut)));
+      long id = segment.segment();
+      if (id == from.segment() && from.from() > OfflineFolder.HEADER_BYTES) {
+        var rest =
+            new Finding(from.kind(), id, from.from(), segment.bytes(), from.firstLostId(), 0);
+        steps.add(new RepairStep(rest));
+      } else if (id >= from.segment()) {
+        steps.add(new RepairStep(Finding.atStart(from.kind(), id, segment.bytes())));
       }
     }
-  }
-
-  private static String damageFile(Finding finding) {
-    return new Damage(
-            finding.segment(), finding.from(), finding.firstLostId(), finding.lostRecords())
-        .file();
-  }
-
-  private static String cutFile(String why, Finding finding) {
-    return String.format(Locale.ROOT, "%s-%d-at-%d.bytes", why, finding.segment(), finding.from());
   }
 
   /** Applies a step durably. */
@@ -158,28 +124,44 @@ public final class Repair implements AutoCloseable {
     Finding finding = step.finding();
     long segment = finding.segment();
     if (!step.keptAs().isEmpty()) {
-      repairer.keep(segment, finding.from(), finding.to(), step.keptAs());
+      salvage.keepOnce(finding, step.keptAs());
     }
     switch (step.action()) {
-      case GAP -> repairer.gap(segment, finding.from(), finding.to(), finding.firstLostId());
-      case GAP_AT_END -> repairer.gapAtEnd(segment, finding.from(), finding.firstLostId());
-      case HEADER -> repairer.header(segment);
-      case CUT -> repairer.cut(segment, finding.from());
-      case DELETE -> repairer.delete(segment);
+      case HEADER, DELETE, ACCEPT_END -> salvage.mend(finding);
+      case GAP, GAP_AT_END, CUT -> {
+        audit(segment, folder.size(segment));
+        salvage.mend(finding);
+      }
       case ONLY_GAP -> {
         // The report of a wiped journal covers its lost end too.
-        if (repairer.reading().wiped().filter(all -> all.segment() == segment).isPresent()) {
-          repairer.acceptEnd();
+        if (folder.wiped().filter(all -> all.segment() == segment).isPresent()) {
+          salvage.mend(finding.as(Finding.Kind.LOST_END));
         }
-        repairer.onlyGap(finding.firstLostId());
+        audit(finding.firstLostId(), 0);
+        salvage.mend(finding);
+        index(finding.firstLostId());
       }
-      case ACCEPT_END -> repairer.acceptEnd();
-      case INDEX -> repairer.index(segment);
+      case INDEX -> index(segment);
+    }
+  }
+
+  private void audit(long segment, long end) throws IOException {
+    if (!audits.containsKey(segment)) {
+      audits.put(segment, SegmentAudit.of(disk, segment, end, 0));
+    }
+  }
+
+  private void index(long segment) throws IOException {
+    long end = folder.size(segment);
+    SegmentAudit audit = audits.get(segment);
+    var index = audit == null ? SegmentIndexes.make(disk, segment, end) : audit.index(end);
+    if (IndexWriter.write(disk, segment, end, index) == 0) {
+      throw new IOException("the index of " + OfflineFolder.fileName(segment) + " was not written");
     }
   }
 
   @Override
   public void close() throws IOException {
-    repairer.close();
+    disk.close();
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.segment.Finding;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ final class ReadingTest {
   @TempDir private Path temp;
 
   private final List<String> shown = new ArrayList<>();
-  private final List<DamagedStretch> damages = new ArrayList<>();
+  private final List<Finding> damages = new ArrayList<>();
 
   /** Notes messages as {@code topic/partition/offset text}. */
   private final MessageVisitor messages =
@@ -43,8 +44,8 @@ final class ReadingTest {
         }
 
         @Override
-        public void damage(DamagedStretch stretch) {
-          damages.add(stretch);
+        public void damage(Finding finding) {
+          damages.add(finding);
         }
       };
 
@@ -157,8 +158,8 @@ final class ReadingTest {
           }
 
           @Override
-          public void damage(DamagedStretch stretch) {
-            damages.add(stretch);
+          public void damage(Finding finding) {
+            damages.add(finding);
           }
         };
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
+import io.blipmq.journal.recovery.Remedy;
 import io.blipmq.journal.segment.Finding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -69,7 +70,7 @@ final class RepairTest {
 
     RepairStep step = repair(folder).getFirst();
 
-    assertThat(step.action()).isEqualTo(RepairStep.Action.GAP);
+    assertThat(step.action()).isEqualTo(Remedy.GAP);
     assertThat(Files.readString(folder.path.resolve(step.keptAs()), StandardCharsets.ISO_8859_1))
         .contains("essage 9 ");
     assertThat(folder.inspect().isDamaged()).isFalse();
