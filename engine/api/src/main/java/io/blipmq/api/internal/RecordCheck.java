@@ -19,23 +19,9 @@ import java.util.zip.CRC32;
  * journal's module. {@code docs/internals/journal-format.md} specifies the bytes.
  */
 public final class RecordCheck {
-  private static final long MAGIC = 0x004C_4157_5049_4C42L;
-  private static final int NAME_DIGITS = 20;
-  private static final int SEGMENT_HEADER_BYTES = 32;
-  private static final int COMPACTED_VERSION = 2;
-  private static final int RECORD_HEADER_BYTES = 16;
-
-  /** The offset of a segment's version, and of a record's length. */
-  private static final int LENGTH_OFFSET = 8;
-
-  private static final int CRC_OFFSET = 12;
   private static final int FILE_SIZE_OFFSET = 28;
   private static final int APPLIED_INDEX_OFFSET = 26;
   private static final int APPLIED_COUNT_OFFSET = 34;
-  private static final byte SYNCED = 13;
-  private static final byte GAP = 14;
-  private static final byte SEGMENTS = 24;
-  private static final byte APPLIED = 29;
   private static final int MAX_GAPS = 1_000;
 
   private enum State {
@@ -54,7 +40,7 @@ public final class RecordCheck {
   private final CRC32 crc = new CRC32();
   private final List<Long> gaps = new ArrayList<>();
   private State state = State.SEGMENT_HEADER;
-  private int missingBytes = SEGMENT_HEADER_BYTES;
+  private int missingBytes = JournalFraming.SEGMENT_HEADER_BYTES;
   private long end;
   private long nextId;
   private long lastDataId;
@@ -83,7 +69,7 @@ public final class RecordCheck {
 
   static long firstId(String segment) throws IOException {
     try {
-      return Long.parseLong(segment, 0, NAME_DIGITS, 10);
+      return Long.parseLong(segment, 0, JournalFraming.NAME_DIGITS, 10);
     } catch (NumberFormatException | IndexOutOfBoundsException e) {
       throw new IOException(segment + " is not the name of a segment", e);
     }
@@ -116,57 +102,62 @@ public final class RecordCheck {
   }
 
   private State afterSegmentHeader() {
-    int version = head.getInt(LENGTH_OFFSET);
-    int covered = CRC_OFFSET + Integer.BYTES;
-    crc.update(head.array(), covered, SEGMENT_HEADER_BYTES - covered);
-    compacted = head.getInt(CRC_OFFSET) == (int) crc.getValue();
+    int version = head.getInt(JournalFraming.VERSION_OFFSET);
+    int covered = JournalFraming.CRC_OFFSET + Integer.BYTES;
+    crc.update(head.array(), covered, JournalFraming.SEGMENT_HEADER_BYTES - covered);
+    compacted = head.getInt(JournalFraming.CRC_OFFSET) == (int) crc.getValue();
     compactedBytes = head.getInt(FILE_SIZE_OFFSET);
-    boolean plain = isZeroFrom(CRC_OFFSET);
-    if (head.getLong(0) != MAGIC) {
+    boolean plain = isZeroFrom(JournalFraming.CRC_OFFSET);
+    if (head.getLong(0) != JournalFraming.MAGIC) {
       return State.DAMAGED;
     }
-    if ((plain && version == 1) || (compacted && version == COMPACTED_VERSION)) {
-      return advance(SEGMENT_HEADER_BYTES);
+    if ((plain && version == JournalFraming.VERSION)
+        || (compacted && version == JournalFraming.COMPACTED_VERSION)) {
+      return advance(JournalFraming.SEGMENT_HEADER_BYTES);
     }
-    return version > COMPACTED_VERSION && version <= Byte.MAX_VALUE && !plain && !compacted
+    return version > JournalFraming.COMPACTED_VERSION
+            && version <= Byte.MAX_VALUE
+            && !plain
+            && !compacted
         ? State.NEWER_FORMAT
         : State.DAMAGED;
   }
 
   private State afterRecordHeader() {
     long id = head.getLong(0);
-    missingBytes = head.getInt(LENGTH_OFFSET);
+    missingBytes = head.getInt(JournalFraming.LENGTH_OFFSET);
     if (missingBytes <= 0 || (afterGap ? id < nextId : id != nextId)) {
       return isZeroFrom(0) ? State.ZEROS : State.DAMAGED;
     }
     crc.reset();
-    crc.update(head.array(), 0, CRC_OFFSET);
+    crc.update(head.array(), 0, JournalFraming.CRC_OFFSET);
     return State.PAYLOAD;
   }
 
   private State afterPayload() {
-    if (head.getInt(CRC_OFFSET) != (int) crc.getValue()) {
+    if (head.getInt(JournalFraming.CRC_OFFSET) != (int) crc.getValue()) {
       return State.DAMAGED;
     }
-    byte type = head.get(RECORD_HEADER_BYTES);
-    afterGap = type == GAP;
+    byte type = head.get(JournalFraming.RECORD_HEADER_BYTES);
+    afterGap = type == JournalFraming.GAP;
     if (afterGap && gaps.size() < MAX_GAPS) {
       gaps.add(end);
-    } else if (type == APPLIED && !head.hasRemaining()) {
+    } else if (type == JournalFraming.APPLIED && !head.hasRemaining()) {
       appliedIndex = head.getLong(APPLIED_INDEX_OFFSET);
       recordsLeftOfEntry = head.getInt(APPLIED_COUNT_OFFSET);
-    } else if (type != SYNCED && type != SEGMENTS) {
+    } else if (type != JournalFraming.SYNCED && type != JournalFraming.SEGMENTS) {
       recordsLeftOfEntry--;
     }
     nextId = head.getLong(0) + 1;
-    lastDataId = type == SYNCED ? lastDataId : nextId - 1;
-    return advance((long) RECORD_HEADER_BYTES + head.getInt(LENGTH_OFFSET));
+    lastDataId = type == JournalFraming.SYNCED ? lastDataId : nextId - 1;
+    return advance(
+        (long) JournalFraming.RECORD_HEADER_BYTES + head.getInt(JournalFraming.LENGTH_OFFSET));
   }
 
   private State advance(long bytes) {
     end += bytes;
     head.clear();
-    missingBytes = RECORD_HEADER_BYTES;
+    missingBytes = JournalFraming.RECORD_HEADER_BYTES;
     return State.RECORD_HEADER;
   }
 

@@ -6,6 +6,7 @@
  *   text       Printable, ShellCommand, Plural, HostPort, LineBudget
  *   TLS        PemFiles ──▶ KeyEncodings; Renewing ──▶ FileStamps
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
+ *              BackupDownload ──▶ RecordCheck ──▶ JournalFraming
  *   brokers    Providers, BrokerTables, RetainedSource
  *   bridges    BridgeHost, BridgeClient, Patterns
  *   jobs       IdMarks

@@ -1,5 +1,6 @@
 package io.blipmq.journal.format;
 
+import io.blipmq.api.internal.JournalFraming;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32;
 
@@ -17,9 +18,9 @@ import java.util.zip.CRC32;
  * <p>The CRC covers id, length and payload. No record has id 0, so a zero id marks unwritten space.
  */
 public final class RecordDescriptor {
-  public static final int HEADER_BYTES = 16;
-  public static final int LENGTH_OFFSET = 8;
-  public static final int CRC_OFFSET = 12;
+  public static final int HEADER_BYTES = JournalFraming.RECORD_HEADER_BYTES;
+  public static final int LENGTH_OFFSET = JournalFraming.LENGTH_OFFSET;
+  public static final int CRC_OFFSET = JournalFraming.CRC_OFFSET;
 
   /** The size of the type and version, with which every payload begins. */
   public static final int PREFIX_BYTES = 2;
@@ -41,10 +42,10 @@ public final class RecordDescriptor {
   static final byte SUBSCRIPTION_CLOSED = 9;
 
   /** A sync mark: holds the id through which the log was synced when the mark was appended. */
-  public static final byte SYNCED = 13;
+  public static final byte SYNCED = JournalFraming.SYNCED;
 
   /** Replaces damaged bytes. The ids from its own up to the next record's are lost. */
-  public static final byte GAP = 14;
+  public static final byte GAP = JournalFraming.GAP;
 
   public static final byte CHECKPOINT_BEGIN = 15;
   public static final byte CHECKPOINT_END = 16;
@@ -59,13 +60,13 @@ public final class RecordDescriptor {
   static final byte SETTLE_MORE = 23;
 
   /** Follows the beginning of a checkpoint: the list of the segments before it. */
-  public static final byte SEGMENTS = 24;
+  public static final byte SEGMENTS = JournalFraming.SEGMENTS;
 
   static final byte HISTORY = 25;
   static final byte TOPIC_PURGED = 26;
   static final byte SUBSCRIPTION_PAUSED = 27;
   static final byte DELAY_CANCELLED = 28;
-  static final byte APPLIED = 29;
+  static final byte APPLIED = JournalFraming.APPLIED;
   static final byte DEDUP_IDS = 30;
   static final byte SUBSCRIPTION_ALTERED = 31;
   static final byte STAMPED = 32;

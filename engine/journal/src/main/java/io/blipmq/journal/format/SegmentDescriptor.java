@@ -1,7 +1,7 @@
 package io.blipmq.journal.format;
 
+import io.blipmq.api.internal.JournalFraming;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.OptionalLong;
 
@@ -20,36 +20,30 @@ import java.util.OptionalLong;
  * .wal}.
  */
 public final class SegmentDescriptor {
-  public static final int HEADER_BYTES = 32;
-  public static final int VERSION_OFFSET = 8;
-  public static final int VERSION = 1;
+  public static final int HEADER_BYTES = JournalFraming.SEGMENT_HEADER_BYTES;
+  public static final int VERSION_OFFSET = JournalFraming.VERSION_OFFSET;
+  public static final int VERSION = JournalFraming.VERSION;
 
   /** The version of a compacted segment, whose header uses the reserved bytes. */
-  public static final int COMPACTED_VERSION = 2;
+  public static final int COMPACTED_VERSION = JournalFraming.COMPACTED_VERSION;
 
   /** The name of a compacted segment until it is complete. */
   public static final String COMPACTING = "compacting";
 
-  /** "BLIPWAL\0" as a little-endian number. */
-  static final long MAGIC =
-      ByteBuffer.wrap("BLIPWAL\0".getBytes(StandardCharsets.US_ASCII))
-          .order(java.nio.ByteOrder.LITTLE_ENDIAN)
-          .getLong(0);
-
   public static final String SUFFIX = ".wal";
-  private static final int DIGITS = 20;
+  private static final int DIGITS = JournalFraming.NAME_DIGITS;
 
   private SegmentDescriptor() {}
 
   /** Writes a header at the buffer's position. */
   public static void putHeader(ByteBuffer target) {
-    target.putLong(MAGIC).putInt(VERSION).putInt(0).putLong(0).putLong(0);
+    target.putLong(JournalFraming.MAGIC).putInt(VERSION).putInt(0).putLong(0).putLong(0);
   }
 
   /** Returns whether the position holds a header of this version, with zero reserved bytes. */
   public static boolean isHeader(ByteBuffer source) {
     int at = source.position();
-    return source.getLong(at) == MAGIC
+    return source.getLong(at) == JournalFraming.MAGIC
         && source.getInt(at + VERSION_OFFSET) == VERSION
         && source.getInt(at + 12) == 0
         && source.getLong(at + 16) == 0
@@ -59,7 +53,7 @@ public final class SegmentDescriptor {
   /** Returns the version of the header at the position; 0 if there is no header. */
   public static int version(ByteBuffer source) {
     int at = source.position();
-    return source.getLong(at) == MAGIC ? source.getInt(at + VERSION_OFFSET) : 0;
+    return source.getLong(at) == JournalFraming.MAGIC ? source.getInt(at + VERSION_OFFSET) : 0;
   }
 
   /** Returns the file name of the segment with the given first id. */
