@@ -149,7 +149,8 @@ public final class SyncMarks {
       min = Math.max(min, id);
       try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
         SegmentReader segment = reading.on(file);
-        for (at = segment.find(at, min); at >= 0; at = segment.find(at, min)) {
+        // After a hole or a gap, the next id may be higher than the remaining bytes suggest.
+        for (at = segment.findInSegment(at, min); at >= 0; at = segment.findInSegment(at, min)) {
           int bytes = segment.record(at, min, Long.MAX_VALUE);
           marks.see(segment.id(at), at, segment.bytes(at, bytes));
           if (marks.syncedId() >= enough) {

@@ -139,9 +139,9 @@ public final class SegmentReader {
     return find(from, minId, maxId(minId, from));
   }
 
-  /** Like {@link #find}, for a caller that knows only the segment's first id. */
-  public long findInSegment(long from, long firstId) throws IOException {
-    return find(from, firstId, maxId(firstId, 0));
+  /** Like {@link #find}, for an id that may belong to any earlier position of the segment. */
+  public long findInSegment(long from, long minId) throws IOException {
+    return find(from, minId, maxId(minId, 0));
   }
 
   private long find(long from, long minId, long maxId) throws IOException {
