@@ -50,6 +50,26 @@ final class DamageVerdictTest {
     assertOneVerdict(sample);
   }
 
+  @Test
+  void aNewestSegmentThatRepeatsIdsIsDamage() throws IOException {
+    var sample = new DamagedSample(0);
+    sample.take(LogOnDisk.with("one", "two", "three"));
+    sample.files.put(SegmentDescriptor.name(2), sample.files.get(SegmentDescriptor.name(1)));
+
+    assertThat(start(sample.disk(), STRICT).refused()).isTrue();
+    assertOneVerdict(sample);
+  }
+
+  @Test
+  void aNewestSegmentWithoutRecordsIsNoDamageWhateverItsName() throws IOException {
+    var sample = new DamagedSample(0);
+    sample.take(LogOnDisk.with("one", "two", "three"));
+    sample.files.put(SegmentDescriptor.name(2), new byte[SegmentDescriptor.HEADER_BYTES]);
+
+    assertThat(start(sample.disk(), STRICT).refused()).isFalse();
+    assertOneVerdict(sample);
+  }
+
   private void assertOneVerdict(DamagedSample sample) throws IOException {
     String story = String.join("; ", sample.story);
     Start strict = start(sample.disk(), STRICT);

@@ -49,6 +49,11 @@ public final class EmptySegments {
     return ids.subList(0, first);
   }
 
+  /** Returns the last segment that has a valid record; 0 if none has. */
+  public long lastWithRecords() {
+    return first == 0 ? 0 : ids.get(first - 1);
+  }
+
   List<Long> ids() {
     return ids.subList(first, ids.size());
   }

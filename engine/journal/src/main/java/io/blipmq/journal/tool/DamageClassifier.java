@@ -26,8 +26,8 @@ final class DamageClassifier {
     this.syncedThrough = syncedThrough;
   }
 
-  List<Finding> of(List<Finding> found) {
-    long lastWithRecords = lastWithRecords();
+  /** Judges the findings of a log whose last valid record is in the given segment. */
+  List<Finding> of(List<Finding> found, long lastWithRecords) {
     long chainBegin = chainBegin();
     List<Finding> judged = new ArrayList<>();
     for (Finding finding : found) {
@@ -58,14 +58,6 @@ final class DamageClassifier {
   private static boolean hasContent(Finding header, List<Finding> found) {
     return found.stream()
         .anyMatch(other -> other.segment() == header.segment() && other.kind() == Finding.Kind.END);
-  }
-
-  private long lastWithRecords() {
-    long last = 0;
-    for (SegmentSummary segment : segments) {
-      last = segment.records() > 0 ? segment.segment() : last;
-    }
-    return last;
   }
 
   /**

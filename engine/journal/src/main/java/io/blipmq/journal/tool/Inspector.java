@@ -2,6 +2,7 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.journal.recovery.CleanEnd;
+import io.blipmq.journal.recovery.EmptySegments;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.LostOffsets;
 import io.blipmq.journal.segment.CompactedHeader;
@@ -231,12 +232,13 @@ final class Inspector {
                     ? summary.withCheckpointComplete()
                     : summary)
             .toList();
-    List<Finding> judged =
-        new ArrayList<>(
-            new DamageClassifier(segments, compacted, syncedThrough).of(findings));
-    Optional<Finding> wiped = folder.wiped();
+    EmptySegments empty = EmptySegments.among(folder.disk(), reader.segments());
+    var classifier = new DamageClassifier(segments, compacted, syncedThrough);
+    List<Finding> judged = new ArrayList<>(classifier.of(findings, empty.lastWithRecords()));
+    Optional<Finding> wiped = empty.damage();
     if (wiped.isPresent()) {
-      judged.removeIf(finding -> finding.segment() >= wiped.get().segment());
+      long first = wiped.get().segment();
+      judged.removeIf(finding -> finding.segment() >= first);
       judged.add(wiped.get());
     } else {
       lostEnd(judged).ifPresent(judged::add);
