@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.JournalMarker;
+import io.blipmq.journal.DamagedSample.Harm;
+import io.blipmq.journal.DamagedSample.Stop;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.JournalHealth;
@@ -15,6 +17,7 @@ import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.journal.tool.Repair;
 import io.blipmq.journal.tool.RepairStep;
+import io.blipmq.testkit.Sizes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +28,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A start, {@code wal verify} and {@code wal repair} give one verdict on damage from the last
@@ -35,6 +40,26 @@ final class DamageVerdictTest {
 
   /** The outcome of a start, and the files that it leaves. */
   private record Start(boolean refused, List<String> read, List<Damage> damages, MemoryDisk disk) {}
+
+  static IntStream seeds() {
+    return IntStream.rangeClosed(1, Sizes.count(150));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aStartVerifyAndRepairAgree(int seed) throws IOException {
+    var sample = new DamagedSample(seed);
+    String policy = sample.any(List.of("always", "every_n:7", "none"));
+    Stop stop = sample.any(List.of(Stop.values()));
+    // A power cut must leave no hole before a checkpoint either.
+    boolean holes = stop == Stop.POWER_CUT && !policy.equals("always");
+    sample.write(policy, holes ? 0 : sample.any(List.of(0, 1, 2)), stop);
+    List<String> replayed = sample.replayed();
+    for (int left = sample.any(List.of(1, 1, 2)); left > 0 && !replayed.isEmpty(); left--) {
+      sample.damage(sample.any(replayed), sample.any(List.of(Harm.values())));
+    }
+    assertOneVerdict(sample);
+  }
 
   @Test
   void aSyncMarkCountsBehindAHoleOfManyRecords() throws IOException {
