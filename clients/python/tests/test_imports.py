@@ -12,14 +12,13 @@ ROOT = Path(blipmq.__file__).parent
 
 
 def imports(node, package):
-    """Yields the imported names, also inside functions. Imports for annotations never run, so they do not count."""
+    """Yields the imported names, also those inside functions and those for annotations."""
     if isinstance(node, ast.Import):
         yield from (alias.name for alias in node.names)
     elif isinstance(node, ast.ImportFrom):
         module = importlib.util.resolve_name("." * node.level + (node.module or ""), package)
         yield from (f"{module}.{alias.name}" for alias in node.names)
-    for_annotations = isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING"
-    for child in node.orelse if for_annotations else ast.iter_child_nodes(node):
+    for child in ast.iter_child_nodes(node):
         yield from imports(child, package)
 
 

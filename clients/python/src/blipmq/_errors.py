@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from ._handle import JobHandle
+from typing import Any
 
 
 class BlipError(Exception):
     """The base of all errors that this package raises."""
 
-    #: After `enqueue_many`: for each item, its handle, or None if the broker has not confirmed it.
-    jobs: Sequence[JobHandle | None] = ()
+    #: After `enqueue_many`: for each item, its `JobHandle`, or None if the broker has not confirmed it.
+    jobs: Sequence[Any | None] = ()
     _ids: Sequence[str | None] = ()
 
 

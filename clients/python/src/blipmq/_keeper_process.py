@@ -20,8 +20,8 @@ from ._background import attempt, exit_at_once
 from ._client import Client, transport_of
 from ._errors import BlipError
 from ._extender import Extender
+from ._link import Node
 from ._payload import Json
-from ._transport import Node
 
 TICK_SECONDS = 0.1
 

@@ -13,18 +13,15 @@ import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple, TypeVar
-from urllib.parse import urlsplit
 
 from ._background import PerProcess, Pool
 from ._errors import BlipError, Refused, Unavailable, Unconfirmed, WrongAnswer
 from ._http import READ_BYTES, Response, encode_request, write
-from ._link import Link, link_for
+from ._link import DEFAULT_PORT, Link, Node, link_for
 from ._payload import Json
 from ._tokens import TokenSource
 
 T = TypeVar("T")
-
-DEFAULT_PORT = 7878
 
 # A node that takes longer than this to answer is taken to be down.
 ANSWER_SECONDS = 10.0
@@ -37,35 +34,6 @@ PROBES = {"TCP_KEEPIDLE": 5, "TCP_KEEPALIVE": 5, "TCP_KEEPINTVL": 1, "TCP_KEEPCN
 
 # The broker's codes for a timeout, a full queue and a shutdown, and a proxy's for a missing broker.
 TEMPORARY_CODES = frozenset({408, 429, 502, 503, 504})
-
-
-class Node(NamedTuple):
-    tls: bool
-    host: str
-    port: int
-    prefix: str
-
-    @classmethod
-    def parse(cls, address: str, tls: bool) -> Node:
-        url = urlsplit(address if "//" in address else "//" + address)
-        try:
-            port = url.port or {"http": 80, "https": 443}.get(url.scheme, DEFAULT_PORT)
-        except ValueError:
-            port = 0
-        if not port or not url.hostname or url.scheme not in ("", "http", "https", "blip", "blips"):
-            raise ValueError(f"{address!r} is not a broker's address; use host:port or https://host:port")
-        return cls(tls or url.scheme in ("https", "blips"), url.hostname, port, url.path.rstrip("/"))
-
-    @property
-    def authority(self) -> str:
-        return f"[{self.host}]:{self.port}" if ":" in self.host else str(self)
-
-    @property
-    def url(self) -> str:
-        return f"{'https' if self.tls else 'http'}://{self.authority}{self.prefix}"
-
-    def __str__(self) -> str:
-        return f"{self.host}:{self.port}"
 
 
 @functools.lru_cache(maxsize=32)
