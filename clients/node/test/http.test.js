@@ -119,3 +119,22 @@ test("an address's path and login reach the proxy", async (context) => {
   const answer = await new Client({ address: `http://a:b%40@${address}/broker/`, apiKey: '' }).request('GET', '/topics');
   assert.deepEqual(answer, ['/broker/api/v1/topics', address, `Basic ${btoa('a:b@')}`]);
 });
+
+test('an address with a path has the default port', async (context) => {
+  const answer = ({ url, headers }, response) => response.setHeader('connection', 'close').end(JSON.stringify([headers.host, url]));
+  const server = http.createServer(answer);
+  await listen(context, server);
+  // Every socket leads to this test's server, whichever port it asks for.
+  const { connect } = net.Socket.prototype;
+  const asked = [];
+  context.mock.method(net.Socket.prototype, 'connect', function (given) {
+    const [options] = [given].flat();
+    asked.push(`${options.host}:${options.port}`);
+    return connect.call(this, server.address().port, '127.0.0.1');
+  });
+  for (const [path, target] of [['', '/api/v1/topics'], ['/', '/api/v1/topics'], ['/broker', '/broker/api/v1/topics']]) {
+    const client = new Client({ address: `blip://127.0.0.1${path}`, timeout: 0 });
+    assert.deepEqual(await client.request('GET', '/topics'), ['127.0.0.1:7878', target]);
+    assert.deepEqual(asked.splice(0), ['127.0.0.1:7878']);
+  }
+});
