@@ -7,7 +7,14 @@ const broker = connect(address);
 const body = 'x'.repeat(256);
 const burst = (topicOf) => Promise.all(Array.from({ length: 500 }, (_, user) => broker.publish(topicOf(user), body)));
 await broker.subscribe('ask', (question) => broker.reply(question, body), { group: 'g' });
-const loads = [() => burst(() => 'all'), () => burst((user) => `users/${user}`), async () => [await broker.request('ask', body)]];
+let orders = 0;
+const loads = [
+  () => burst(() => 'all'),
+  () => burst((user) => `users/${user}`),
+  () => burst(() => `orders/${orders++}`),
+  () => burst(() => `orders/${String(orders++).padStart(193, '0')}`),
+  async () => [await broker.request('ask', body)],
+];
 const rates = loads.map(() => []);
 for (let round = 0; round < Number(rounds); round++) {
   for (const [index, load] of loads.entries()) {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Measures Node.js and asyncio: 500 publishes at a time to one topic and to 500 topics, and one request at a time.
+"""Measures Node.js and asyncio: 500 publishes at a time, and one request at a time.
 
+The publishes go to one topic, to 500 topics, to new names in a pattern topic, and to such names of 200 bytes.
 A message has 256 bytes, and the broker has its defaults. The loads take turns, and the first half of the rounds
 warms up. Requires a built checkout, and `npm ci` in clients/node.
 """
@@ -9,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import itertools
 import json
 import statistics
 import subprocess
@@ -29,9 +31,12 @@ BODY = "x" * 256
 async def measure_asyncio(address: str, rounds: int, seconds: float) -> list[list[float]]:
     async with blipmq.aconnect(address) as broker:
         await broker.subscribe("ask", lambda question: broker.reply(question, BODY), group="g")
+        orders = itertools.count()
         loads = (
             lambda: [broker.publish("all", BODY) for _ in range(500)],
             lambda: [broker.publish(f"users/{user}", BODY) for user in range(500)],
+            lambda: [broker.publish(f"orders/{next(orders)}", BODY) for _ in range(500)],
+            lambda: [broker.publish(f"orders/{next(orders):0193}", BODY) for _ in range(500)],
             lambda: [broker.request("ask", BODY)],
         )
         rates: list[list[float]] = [[] for _ in loads]
@@ -45,8 +50,9 @@ async def measure_asyncio(address: str, rounds: int, seconds: float) -> list[lis
 
 
 def report(language: str, rates: list[list[float]]) -> None:
-    one, many, requests = (statistics.median(seen[len(seen) // 2 :]) for seen in rates)
-    print(f"{language:12}{one:12,.0f}{many:12,.0f}{many / one:8.2f}{requests:12,.0f}", flush=True)
+    one, *many, requests = (statistics.median(seen[len(seen) // 2 :]) for seen in rates)
+    cells = "".join(f"{rate:12,.0f}{rate / one:8.2f}" for rate in many)
+    print(f"{language:12}{one:12,.0f}{cells}{requests:12,.0f}", flush=True)
 
 
 def main() -> None:
@@ -58,7 +64,9 @@ def main() -> None:
     compile_node_package()
     with ExitStack() as stack:
         broker = Server(stack)
-        print(f"{'per second':12}{'one topic':>12}{'500 topics':>12}{'ratio':>8}{'requests':>12}")
+        blipmq.Client(broker.address).request("PUT", "/topics/orders%2F%23", {})
+        titles = "".join(f"{title:>12}{'ratio':>8}" for title in ("500 topics", "new names", "long names"))
+        print(f"{'per second':12}{'one topic':>12}{titles}{'requests':>12}")
         command = ["node", str(Path(__file__).with_suffix(".mjs")), broker.address, str(rounds), str(seconds)]
         report("Node.js", json.loads(subprocess.check_output(command)))
         report("asyncio", asyncio.run(measure_asyncio(broker.address, rounds, seconds)))
