@@ -408,10 +408,10 @@ public final class ConsumerState implements AutoCloseable {
       Cursor byName = null;
       long from = 0;
       int count = 0;
-      SubscriberState state = subscription.subscriber;
       // Consecutive offsets of one cursor are settled as one range.
       for (Delivery delivery : deliveries) {
-        if (delivery.isRetained() && state != null && state.wantsRetained) {
+        // Such a delivery, which includes a retained value, was settled when it was made.
+        if (delivery.message().qos().min(qos) == QoS.AT_MOST_ONCE) {
           done++;
           continue;
         }

@@ -559,7 +559,7 @@ final class EmbeddedConsumer extends ReceiveQueue
     try {
       checkNotClosed();
       int missing = consumer.settle(List.of(delivery), Disposition.extend(time));
-      RecordedFuture answer = new RecordedFuture(needsSettling(delivery) ? missing : 0);
+      RecordedFuture answer = new RecordedFuture(missing);
       answer.recorded();
       return answer;
     } catch (BlipException e) {

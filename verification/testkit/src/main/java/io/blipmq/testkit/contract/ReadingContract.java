@@ -65,6 +65,20 @@ public abstract class ReadingContract extends BrokerContract {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeliveryAtQos0CanBeSettledInAnyWay(boolean grouped) throws InterruptedException {
+    Topic topic = blip.topic("t");
+    SubscribeOptions options = grouped ? SubscribeOptions.group("g") : SubscribeOptions.unnamed();
+    try (Consumer one = topic.subscribe(options.withQos(QoS.AT_MOST_ONCE))) {
+      publish(topic, "a", "b", "c");
+      one.settle(new Settlement.Accept(List.of(next(one)))).join();
+      one.settle(Settlement.Retry.now(List.of(next(one)))).join();
+      one.settle(new Settlement.Reject(List.of(next(one)))).join();
+      assertThat(one.tryReceive()).isEmpty();
+    }
+  }
+
   @Test
   void aMessageThatDoesNotMatchKeepsItsPlaceForTheNextReceiver() throws InterruptedException {
     Topic topic = blip.topic("t");
