@@ -583,6 +583,11 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.named() && !subscription.pattern().isEmpty();
   }
 
+  /** Returns whether its subscription has no other consumer. */
+  public boolean isAlone() {
+    return subscription.lock.call(() -> subscription.consumers.all().size() <= 1);
+  }
+
   /** Returns whether it reads a set of filters that outlasts its connection. */
   public boolean isPersistentSession() {
     return subscription.named() && subscription.pattern().isEmpty();

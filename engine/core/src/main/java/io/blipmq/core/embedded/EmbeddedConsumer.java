@@ -139,7 +139,7 @@ final class EmbeddedConsumer extends ReceiveQueue
         subscriber == null
             ? broker.subscribe(pattern, options, this::ready)
             : subscriber.consumer();
-    this.pace = slowReaders.joined(consumer.subscription(), options);
+    this.pace = slowReaders.joined(consumer, options);
     this.cancelSignals =
         new CancelSignals(
             one -> consumer.isInFlight(one.topic(), one.partition(), one.offset(), one.attempt()));

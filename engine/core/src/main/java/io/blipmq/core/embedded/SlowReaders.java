@@ -7,6 +7,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.Broker;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.memory.Share;
 import java.util.Collections;
@@ -74,8 +75,9 @@ final class SlowReaders {
   }
 
   /** Notes a new consumer; returns null if its subscription has a policy that somebody chose. */
-  @Nullable Reader joined(Subscription subscription, SubscribeOptions options) {
-    if (enabled && subscription.consumers().size() <= 1) {
+  @Nullable Reader joined(ConsumerState consumer, SubscribeOptions options) {
+    Subscription subscription = consumer.subscription();
+    if (enabled && consumer.isAlone()) {
       boolean chosen =
           options.overflow().isPresent()
               || subscription.settings().overflow() != OverflowPolicy.DROP_OLDEST
