@@ -588,6 +588,14 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.lock.call(() -> subscription.consumers.all().size() <= 1);
   }
 
+  /**
+   * Returns whether messages without a key may wait in this consumer: its group has no other
+   * consumer, no journal, and no rule about when or in which order they start. Takes no lock.
+   */
+  public boolean groupAllowsPrefetch() {
+    return subscription.consumers.allowPrefetch;
+  }
+
   /** Returns whether it reads a set of filters that outlasts its connection. */
   public boolean isPersistentSession() {
     return subscription.named() && subscription.pattern().isEmpty();

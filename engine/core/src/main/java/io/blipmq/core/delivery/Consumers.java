@@ -31,6 +31,9 @@ final class Consumers {
 
   private int lastConsumerNumber;
 
+  /** See {@link ConsumerState#groupAllowsPrefetch}. */
+  volatile boolean allowPrefetch;
+
   Consumers(Subscription subscription) {
     this.subscription = subscription;
     this.lock = subscription.lock;
@@ -68,6 +71,21 @@ final class Consumers {
       }
     });
     return consumer;
+  }
+
+  /** Updates {@link #allowPrefetch}. Runs before the lock is released. */
+  void checkPrefetch() {
+    boolean allowed =
+        consumers.size() == 1
+            && !subscription.durable()
+            && !consumers.getFirst().wantsOrder
+            && !subscription.admission.isPaused()
+            && !subscription.admission.isLimited()
+            && !subscription.hasOwnDeadline()
+            && !subscription.ordersByName();
+    if (allowed != allowPrefetch) {
+      allowPrefetch = allowed;
+    }
   }
 
   /** Another filter would make the group skip the messages that its other consumers expect. */

@@ -658,6 +658,7 @@ public final class Subscription {
     }
     cursors.awake.trim();
     resting.check();
+    consumers.checkPrefetch();
   }
 
   /**

@@ -22,6 +22,7 @@ import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.delivery.AckMarks;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Disposition;
@@ -48,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * message waits here while another consumer of the group is idle. An unnamed subscription has no
  * other consumers, so it prefetches QoS 0 messages that do not expire. For {@code onMessage} it
  * does so at QoS 1 too unless it has priorities, and restarts their ack deadlines while they wait.
+ * The only consumer of a group prefetches only for a quick handler, and gives the messages back
+ * instead. The thread that has prefetched leaves its acknowledgements to its next poll.
  *
  * <p>A receiver that finds nothing spins for some microseconds before it parks, because waking a
  * thread costs the publisher more than that.
@@ -104,9 +107,18 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("lock")
   private boolean prefetchesAll;
 
-  /** Whether the buffer may hold such messages, which a {@link DeadlineRestart} then watches. */
+  /** Whether the options allow that. */
+  private final boolean mayPrefetch;
+
+  /** The listener's thread, while a {@link PrefetchCheck} watches such messages; else null. */
+  private volatile @Nullable Thread prefetcher;
+
+  /** Set before {@link #prefetcher} first is. */
+  private @Nullable AckMarks marks;
+
+  /** Null without a group, and once this consumer closes. */
   @GuardedBy("lock")
-  private boolean hasPrefetched;
+  private @Nullable HandlerPace handlerPace;
 
   @GuardedBy("lock")
   private final SpinPolicy spinPolicy = new SpinPolicy();
@@ -140,6 +152,10 @@ final class EmbeddedConsumer extends ReceiveQueue
             ? broker.subscribe(pattern, options, this::ready)
             : subscriber.consumer();
     this.pace = slowReaders.joined(consumer, options);
+    this.handlerPace = subscriber == null ? new HandlerPace(broker.clock()::nanos) : null;
+    long limitSeconds =
+        Math.max(options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds());
+    this.mayPrefetch = options.priority().isEmpty() && limitSeconds >= MIN_PROCESSING_SECONDS;
     this.cancelSignals =
         new CancelSignals(
             one -> consumer.isInFlight(one.topic(), one.partition(), one.offset(), one.attempt()));
@@ -233,11 +249,13 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @GuardedBy("lock")
   private @Nullable Delivery spinWithPrefetch() {
-    long limitSeconds =
-        Math.max(options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds());
-    prefetchesAll = options.priority().isEmpty() && limitSeconds >= MIN_PROCESSING_SECONDS;
+    prefetchesAll = mayPrefetch;
     try {
-      return spin(1);
+      Delivery found = spin(1);
+      if (found != null && handlerPace != null) {
+        handlerPace.took();
+      }
+      return found;
     } finally {
       prefetchesAll = false;
     }
@@ -360,8 +378,10 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   @GuardedBy("lock")
   protected boolean refresh() {
-    if (hasPrefetched && sourceEnd() != null) {
-      buffer.removeIf(one -> !isGap(one) && needsSettling(one));
+    if (prefetcher != null && sourceEnd() != null) {
+      buffer.removeIf(this::isUnsettled);
+    } else if (prefetcher != null && subscriber == null && !consumer.groupAllowsPrefetch()) {
+      endPrefetch();
     } else if (consumer.wasRevoked()) {
       Collection<Runnable> outer = Callbacks.deferTo(deferred);
       try {
@@ -378,8 +398,9 @@ final class EmbeddedConsumer extends ReceiveQueue
   protected boolean fetch(int count, boolean lingers) {
     int before = buffer.size();
     wanted = (int) Math.min(count, allowed());
-    int most =
-        subscriber == null ? wanted : (int) Math.min(Math.max(count, MAX_PREFETCH), allowed());
+    boolean prefetches =
+        subscriber != null || (prefetchesAll && handlerPace != null && handlerPace.isQuick());
+    int most = prefetches ? (int) Math.min(Math.max(count, MAX_PREFETCH), allowed()) : wanted;
     Collection<Runnable> outer = Callbacks.deferTo(deferred);
     try {
       int got = pollEngine(most, lingers);
@@ -409,10 +430,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("lock")
   public boolean accept(DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
     boolean settled = qos == QoS.AT_MOST_ONCE;
-    BrokerTopic topic = cursor.brokerTopic();
-    if (!gaps.isEmpty()
-        || (wanted <= 0
-            && (!(settled || prefetchesAll) || (topic != null && topic.expires(message))))) {
+    if (!gaps.isEmpty() || (wanted <= 0 && !mayWait(cursor.brokerTopic(), message, settled))) {
       return false;
     }
     wanted--;
@@ -428,16 +446,62 @@ final class EmbeddedConsumer extends ReceiveQueue
       atMostOnceTaken++;
     } else {
       consumer.handedOut(delivery, options.prefetch());
-      if (wanted < 0 && !hasPrefetched) {
-        hasPrefetched = true;
-        broker.schedule(new DeadlineRestart(), RESTART_PERIOD);
+      if (wanted < 0 && prefetcher == null) {
+        marks = marks == null ? new AckMarks(consumer) : marks;
+        prefetcher = Thread.currentThread();
+        broker.schedule(new PrefetchCheck(), RESTART_PERIOD);
       }
     }
     return true;
   }
 
-  /** Keeps a hanging handler from using up the attempts of the prefetched messages behind it. */
-  private final class DeadlineRestart extends Timeout {
+  /** Returns whether the current poll may prefetch a message. */
+  @GuardedBy("lock")
+  private boolean mayWait(@Nullable BrokerTopic topic, Message message, boolean settled) {
+    boolean allowed =
+        subscriber != null
+            ? settled || prefetchesAll
+            : !settled && message.keyOrNull() == null && consumer.groupAllowsPrefetch();
+    return allowed && (topic == null || !topic.expires(message));
+  }
+
+  /** Gives a group's prefetched messages back as if they had never been delivered. */
+  @GuardedBy("lock")
+  private void endPrefetch() {
+    if (subscriber != null || prefetcher == null) {
+      return;
+    }
+    prefetcher = null;
+    if (handlerPace != null) {
+      handlerPace.reset();
+    }
+    List<Delivery> waiting = buffer.stream().filter(this::isUnsettled).toList();
+    buffer.removeIf(this::isUnsettled);
+    Collection<Runnable> outer = Callbacks.deferTo(deferred);
+    try {
+      consumer.settle(waiting, Disposition.RELEASE);
+    } finally {
+      Callbacks.deferTo(outer);
+    }
+  }
+
+  private void endPrefetch(boolean forGood) {
+    lock.lock();
+    try {
+      endPrefetch();
+      handlerPace = forGood ? null : handlerPace;
+    } finally {
+      lock.unlock();
+    }
+    serve();
+  }
+
+  private boolean isUnsettled(Delivery entry) {
+    return !isGap(entry) && needsSettling(entry);
+  }
+
+  /** Keeps a hanging handler from holding a group's messages, or using up the attempts of any. */
+  private final class PrefetchCheck extends Timeout {
     @Override
     protected void fire() {
       if (!lock.tryLock()) {
@@ -446,9 +510,11 @@ final class EmbeddedConsumer extends ReceiveQueue
       }
       List<Delivery> waiting;
       try {
-        waiting = buffer.stream().filter(one -> !isGap(one) && needsSettling(one)).toList();
-        hasPrefetched = !waiting.isEmpty();
-        if (hasPrefetched && sourceEnd() == null) {
+        endPrefetch();
+        waiting = buffer.stream().filter(EmbeddedConsumer.this::isUnsettled).toList();
+        if (waiting.isEmpty() || subscriber == null) {
+          prefetcher = null;
+        } else if (sourceEnd() == null) {
           broker.schedule(this, RESTART_PERIOD);
         }
       } finally {
@@ -516,17 +582,19 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public void ack(Collection<Delivery> deliveries) {
     OwnSettlements.reportAcks(listeners, deliveries);
-    acknowledge(List.copyOf(deliveries));
+    acknowledged(deliveries);
+    consumer.settle(List.copyOf(deliveries), Disposition.ACCEPT);
   }
 
   @Override
   public void finish(Delivery delivery) {
-    acknowledge(List.of(delivery));
-  }
-
-  private void acknowledge(List<Delivery> deliveries) {
-    acknowledged(deliveries);
-    consumer.settle(deliveries, Disposition.ACCEPT);
+    List<Delivery> one = List.of(delivery);
+    acknowledged(one);
+    if (Thread.currentThread().equals(prefetcher)) {
+      Objects.requireNonNull(marks).add(delivery);
+    } else {
+      consumer.settle(one, Disposition.ACCEPT);
+    }
   }
 
   @Override
@@ -581,6 +649,9 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public void listening(Listeners.Member<Delivery> listener, boolean running) {
     listeners.set(listener, running);
+    if (!running) {
+      endPrefetch(false);
+    }
   }
 
   @Override
@@ -676,6 +747,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public void close() {
     listeners.finishBacklogs();
+    endPrefetch(true);
     broker.unsubscribe(consumer);
     end(consumer.ended().orElseThrow());
   }

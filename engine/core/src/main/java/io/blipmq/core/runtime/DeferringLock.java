@@ -31,16 +31,30 @@ public final class DeferringLock {
   private final List<Runnable> later = new ArrayList<>();
   private final Queue<Runnable> left = new ConcurrentLinkedQueue<>();
   private final Runnable afterEach;
+  private @Nullable Runnable beforeEach;
 
   /** Creates a lock that runs {@code afterEach} after every action, before unlocking. */
   public DeferringLock(Runnable afterEach) {
     this.afterEach = afterEach;
   }
 
+  /** Sets the step with which each later holder begins. Requires the lock. */
+  public void beforeEach(Runnable step) {
+    assert isHeld();
+    beforeEach = step;
+  }
+
+  private void begin() {
+    if (beforeEach != null && isHeldOnce()) {
+      beforeEach.run();
+    }
+  }
+
   /** Runs an action under the lock and returns its result; then makes the deferred calls. */
   public <T extends @Nullable Object> T call(Supplier<T> action) {
     lock.lock();
     try {
+      begin();
       T result = action.get();
       afterEach.run();
       return result;
@@ -97,6 +111,7 @@ public final class DeferringLock {
 
   private void serveNext() {
     try {
+      begin();
       Runnable next = left.poll();
       if (next != null) {
         run(next);

@@ -38,7 +38,10 @@ public final class PublisherCount {
 
   /** Counts the embedding program. */
   public void program() {
-    program = true;
+    // Every publish by name comes here, and a volatile write would cost it a fence.
+    if (!program) {
+      program = true;
+    }
   }
 
   public int count() {

@@ -174,7 +174,7 @@ public abstract class ReceiveQueue {
   }
 
   protected static boolean isGap(@Nullable Delivery entry) {
-    return entry != null && entry.topic().isEmpty();
+    return entry != null && entry.storedIn().isEmpty();
   }
 
   /** Adds a gap after the buffered deliveries. Gaps in a row are one, so they cannot pile up. */
