@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures BlipMQ with a topic for each device, beside FlashMQ, NATS, mosquitto and Valkey.
+"""Measures BlipMQ with a topic for each device, beside FlashMQ, NATS, JetStream, mosquitto and Valkey.
 
 A row that is a number has that many topics, and one subscriber with a pattern, at QoS 0. The other rows have 1,000
 topics, except "new", which has one for each message. In "connections", each topic has a publisher of its own. In
@@ -27,7 +27,7 @@ from statistics import median
 
 sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("scripts", "benchmarks")]
 from broker_process import LAUNCHER
-from peers import FLASHMQ, MOSQUITTO, NATS, VALKEY, Peer, installed
+from peers import FLASHMQ, JETSTREAM, MOSQUITTO, NATS, VALKEY, Peer, installed
 from servers import Server
 from steady_devices import WARM_UP_SECONDS, Fleet
 
@@ -37,7 +37,8 @@ PEER_WARM_UP_SECONDS = 0.3
 STEADY_DEVICES = 1000
 PATTERN = "fleet-west/#"
 WITH_PATTERN = "BlipMQ with a pattern"
-PEERS = {peer.title.lower(): peer for peer in (FLASHMQ, NATS, MOSQUITTO, VALKEY)}
+ONE_STREAM = JETSTREAM._replace(title="JetStream", protocol="jetstream")
+PEERS = {peer.title.lower(): peer for peer in (FLASHMQ, NATS, ONE_STREAM, MOSQUITTO, VALKEY)}
 
 # The options of spread.c, and the protocols that take part. BlipMQ speaks the first.
 ANY = ["mqtt", "nats", "redis"]
@@ -54,8 +55,8 @@ ROWS = {
     "events": ("", ["events"]),
     "events-new": ("-t 0", ["events"]),
     "qos1": ("-q", ["mqtt"]),
-    "session": ("-q -k", ["mqtt"]),
-    "session-new": ("-t 0 -q -k", ["mqtt"]),
+    "session": ("-q -k", ["mqtt", "jetstream"]),
+    "session-new": ("-t 0 -q -k", ["mqtt", "jetstream"]),
     "retained": ("-r", ["mqtt"]),
     "new": ("-t 0", ANY),
     "watched": ("-t 0 -w 9000", ["mqtt"]),

@@ -1,18 +1,20 @@
 // The load of many_topics.py: one publisher goes round many topics, and each subscriber reads them all.
 // It is written in C because it shares the processors with the broker, and needs no warm-up.
 //
-//   spread -p PORT [-x mqtt|nats|redis|events] [-t TOPICS] [-s SUBSCRIBERS] [-b PAYLOAD_BYTES]
-//          [-l NAME_BYTES] [-w WATCHERS] [-q] [-k] [-r] [-n] [-z] [-c]
+//   spread -p PORT [-x mqtt|nats|jetstream|redis|events] [-t TOPICS] [-s SUBSCRIBERS]
+//          [-b PAYLOAD_BYTES] [-l NAME_BYTES] [-w WATCHERS] [-q] [-k] [-r] [-n] [-z] [-c]
 //
 // -t 0 takes a new topic for each message, -q selects QoS 1, -r retains, and -n subscribes to each
 // name instead of one pattern. -z sends random bytes instead of JSON, and -c gives each topic a
 // connection of its own, at QoS 0. With -k, MQTT sessions are persistent. The broker listens on
 // 127.0.0.1, and has no retained messages or sessions. With -x events, the publisher speaks MQTT,
 // and the subscribers read event streams. Each watcher subscribes to one name, and reads nothing.
+// -x jetstream needs -q. It creates one stream for all names, and a durable consumer for each subscriber.
 //
 // Each line of input starts a turn of that many seconds; the first turn also reaches every topic.
 // After a turn, the program prints its deliveries and seconds. It exits with 1 unless the count and
 // the checksum of each subscriber's messages equal the publisher's.
+#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -27,7 +29,7 @@
 
 #define PREFIX "fleet-west"
 
-enum { MQTT = 'm', NATS = 'n', REDIS = 'r', EVENTS = 'e' };
+enum { MQTT = 'm', NATS = 'n', JETSTREAM = 'j', REDIS = 'r', EVENTS = 'e' };
 enum { WINDOW = 500, BUFFER_BYTES = 1 << 20, TIMEOUT_SECONDS = 20 };
 enum { MIN_NAME = 20, MAX_NAME = 200, MIN_PAYLOAD = 32, MAX_PAYLOAD = 1 << 16 };
 
@@ -102,6 +104,8 @@ static void count_message(Tally *tally, const uint8_t *mark) {
   tally->messages++;
 }
 
+static int speaks_nats(void) { return protocol == NATS || protocol == JETSTREAM; }
+
 static int open_connection(int number) {
   int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
   struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -114,11 +118,23 @@ static int open_connection(int number) {
     // CONNECT of MQTT 3.1.1, without a keep-alive
     dprintf(fd, "\x10\x13%c\4MQTT\4%c%c%c%c\7c%06d", 0, keep ? 0 : 2, 0, 0, 0, number);
     expect_mqtt(fd, 4, 0);
-  } else if (protocol == NATS) {
+  } else if (speaks_nats()) {
     skip_lines(fd, 1);
     dprintf(fd, "CONNECT {\"verbose\":false}\r\n");
   }
   return fd;
+}
+
+// Connection 0 creates the stream, and each other one its consumer. All that it gets has its inbox.
+static void join_jetstream(int fd, int number) {
+  char subject[64] = "STREAM.CREATE.S", request[256] = "{\"name\":\"S\",\"subjects\":[\"" PREFIX ".*\"]}";
+  if (number) {
+    sprintf(subject, "CONSUMER.DURABLE.CREATE.S.c%d", number);
+    sprintf(request, "{\"stream_name\":\"S\",\"config\":{\"durable_name\":\"c%d\",\"deliver_subject\":\"i%d\","
+                     "\"ack_policy\":\"explicit\",\"max_ack_pending\":-1}}", number, number);
+  }
+  dprintf(fd, "SUB i%d 1\r\nPUB $JS.API.%s i%d %zu\r\n%s\r\n", number, subject, number, strlen(request), request);
+  skip_lines(fd, 2);
 }
 
 static uint8_t *append_length(uint8_t *to, int length) {
@@ -155,9 +171,9 @@ static size_t before_bytes;
 
 static void prepare_publish(void) {
   uint8_t *to = before_name;
-  if (protocol == NATS) {
+  if (speaks_nats()) {
     to = append(to, "PUB ");
-    sprintf((char *)after_name, " %d\r\n", payload_bytes);
+    sprintf((char *)after_name, "%s %d\r\n", qos ? " i0" : "", payload_bytes);
   } else if (protocol == REDIS) {
     to += sprintf((char *)to, "*3\r\n$7\r\nPUBLISH\r\n$%d\r\n", name_bytes);
     sprintf((char *)after_name, "\r\n$%d\r\n", payload_bytes);
@@ -181,7 +197,7 @@ static uint8_t *append_publish(uint8_t *to) {
   to = (uint8_t *)memset(to, '0', digits) + digits;
   digits_before(to, MIN_NAME - sizeof PREFIX, topics ? number % topics : number);
   to = append(to, (char *)after_name);
-  if (qos) {
+  if (qos && protocol == MQTT) {
     int id = number % 65535 + 1;
     *to++ = id >> 8;
     *to++ = id;
@@ -218,6 +234,29 @@ static uint8_t *parse_mqtt(int fd, Tally *tally, uint8_t *at, uint8_t *end) {
   return at;
 }
 
+// Like parse_mqtt. A delivery's line is "MSG name 1 reply bytes", and a confirmation's "MSG i0 1 bytes".
+static uint8_t *parse_jetstream(int fd, Tally *tally, uint8_t *at, uint8_t *end) {
+  uint8_t *to = output;
+  for (uint8_t *line_end; (line_end = memchr(at, '\n', end - at));) {
+    uint8_t *next = line_end + 1, *size = *at == 'M' ? memrchr(at, ' ', line_end - at) : NULL;
+    next += size ? atoi((char *)size) + 2 : 0;
+    if (next > end) break;
+    if (!size) {
+      to = append(to, at[1] == 'I' ? "PONG\r\n" : "");
+    } else if (at[4] == 'i') {
+      check(!memmem(line_end, next - line_end, "error", 5), "a publish was refused");
+      tally->messages++;
+    } else {
+      count_message(tally, next - 2 - FROM_MARK);
+      uint8_t *reply = at + strlen("MSG  1") + name_bytes;
+      to = append(mempcpy(append(to, "PUB"), reply, size - reply), " 0\r\n\r\n");
+    }
+    at = next;
+  }
+  send_output(fd, to);
+  return at;
+}
+
 // The rest includes the digits that may precede the next mark.
 static uint8_t *parse_text(Tally *tally, uint8_t *at, uint8_t *end) {
   for (uint8_t *mark; (mark = memchr(at, MARK, end - at)); at = mark + 1) count_message(tally, mark);
@@ -228,8 +267,9 @@ static void receive(int fd, Input *in) {
   ssize_t length = read(fd, in->bytes + in->used, BUFFER_BYTES - in->used);
   check(length > 0, "a connection was closed");
   uint8_t *end = in->bytes + in->used + length;
-  uint8_t *rest = protocol == MQTT ? parse_mqtt(fd, &in->tally, in->bytes, end)
-                                   : parse_text(&in->tally, in->bytes, end);
+  uint8_t *rest = protocol == MQTT        ? parse_mqtt(fd, &in->tally, in->bytes, end)
+                  : protocol == JETSTREAM ? parse_jetstream(fd, &in->tally, in->bytes, end)
+                                          : parse_text(&in->tally, in->bytes, end);
   in->used = end - rest;
   memmove(in->bytes, rest, in->used);
 }
@@ -301,13 +341,14 @@ int main(int count, char **arguments) {
     }
   }
   if (!port || subscribers < 1 || topics < (by_name || apart) || (apart && (qos || watchers)) ||
-      (protocol != MQTT && (qos || retain || watchers)) || (protocol == EVENTS && (by_name || random_bytes)) ||
+      (protocol != MQTT && (qos != (protocol == JETSTREAM) || retain || watchers)) ||
+      ((protocol == EVENTS || protocol == JETSTREAM) && (by_name || random_bytes)) ||
       name_bytes < MIN_NAME || name_bytes > MAX_NAME || payload_bytes < MIN_PAYLOAD || payload_bytes > MAX_PAYLOAD) {
     fprintf(stderr, "invalid options; see the top of spread.c\n");
     return 2;
   }
   signal(SIGPIPE, SIG_IGN);
-  if (protocol == NATS) prefix[strlen(PREFIX)] = '.';
+  if (speaks_nats()) prefix[strlen(PREFIX)] = '.';
   prepare_publish();
   window = BUFFER_BYTES / (sizeof before_name + name_bytes + payload_bytes);
   if (window > WINDOW) window = WINDOW;
@@ -315,7 +356,11 @@ int main(int count, char **arguments) {
   inputs = calloc(subscribers + 1, sizeof *inputs);
   for (int i = 0; i <= subscribers; i++) {
     sockets[i] = (struct pollfd){.fd = open_connection(i), .events = POLLIN};
-    for (int topic = 0; i > 0 && topic < (by_name ? topics : 1); topic++) subscribe(sockets[i].fd, topic, by_name);
+    if (protocol == JETSTREAM) {
+      join_jetstream(sockets[i].fd, i);
+    } else {
+      for (int topic = 0; i > 0 && topic < (by_name ? topics : 1); topic++) subscribe(sockets[i].fd, topic, by_name);
+    }
   }
   if (random_bytes) fill_noise();
   allow_open_files();
