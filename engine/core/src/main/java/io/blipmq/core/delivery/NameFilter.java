@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.NameIndex;
 import io.blipmq.core.topic.NameMatches;
 import io.blipmq.core.topic.memory.StateBudget;
@@ -288,8 +289,22 @@ final class NameFilter {
   /** Moves a cursor that reads from memory past the messages that did not wake it. */
   void skipInMemory() {
     long visible = cursor.partition.visible();
-    if (Math.min(visible, cursor.nextOwn()) > cursor.position && cursor.chunk != null) {
+    long own = Math.min(visible, cursor.nextOwn());
+    Chunk chunk = cursor.chunk;
+    if (own <= cursor.position || chunk == null) {
+      return;
+    }
+    if (cursor.isAwake()
+        || cursor.keepsSettled
+        || cursor.partition.publishersWait()
+        || cursor.subscription.journal().isRecovering()) {
       cursor.visit(awake -> awake.backlog().skipOthers(visible));
+    } else {
+      // Thousands of such readers move at each maintenance, and waking costs far more than this.
+      var walker = new ChunkWalker(chunk, own);
+      walker.toLast();
+      cursor.chunk = walker.chunk;
+      cursor.position = own;
     }
   }
 
