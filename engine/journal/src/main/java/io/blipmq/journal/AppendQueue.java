@@ -37,6 +37,9 @@ final class AppendQueue {
   /** A burst of state, such as a checkpoint's, may exceed its limit for this long. */
   private static final long PATIENCE_NANOS = 2_000_000_000;
 
+  /** The pause after a write of nothing but retained values at QoS 0, unless others arrive. */
+  private static final long GATHER_MILLIS = 2;
+
   private final long limitBytes;
   private final long uncountedLimitBytes;
   private final LongSupplier nanos;
@@ -66,6 +69,9 @@ final class AppendQueue {
 
   /** Whether the journal's thread has been asked to write the waiting records. */
   private boolean wakeRequested;
+
+  /** Whether the journal's thread is in that pause. */
+  private boolean gathering;
 
   private boolean closed;
 
@@ -214,9 +220,18 @@ final class AppendQueue {
     return true;
   }
 
-  /** Waits for work for the journal's thread; returns false once the queue is closed and empty. */
-  boolean await() {
-    spin();
+  /**
+   * Waits for work for the journal's thread; returns false once the queue is closed and empty.
+   *
+   * @param gathers whether the last write had only retained values at QoS 0. Nobody waits for such
+   *     records, so a stream of them could take a whole processor with tiny writes.
+   */
+  boolean await(boolean gathers) {
+    if (gathers) {
+      gather();
+    } else {
+      spin();
+    }
     synchronized (this) {
       while (!wakeRequested && !closed) {
         try {
@@ -231,12 +246,29 @@ final class AppendQueue {
     }
   }
 
+  private synchronized void gather() {
+    gathering = !isUrgent() && !closed;
+    try {
+      if (gathering) {
+        wait(GATHER_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      // Only close() ends this thread, after the queued records are written.
+    }
+    gathering = false;
+  }
+
+  private boolean isUrgent() {
+    return filling.isPromised() || filling.syncWanted();
+  }
+
   /** Wakes the journal's thread to write the waiting records. Any thread. */
   synchronized void wakeThread() {
-    if (!wakeRequested) {
-      wakeRequested = true;
+    if (gathering ? isUrgent() : !wakeRequested) {
+      gathering = false;
       notifyAll();
     }
+    wakeRequested = true;
   }
 
   /** Swaps an empty batch for the waiting one, which may be empty too. */

@@ -95,6 +95,9 @@ final class JournalWriter implements Runnable {
   /** Whether the last group was synced, so that the next probably will be. */
   private boolean lastSynced = true;
 
+  /** Whether the last group had more than retained values at QoS 0. */
+  private volatile boolean lastPromised = true;
+
   /** Empty batches for the queue to fill. */
   private final Deque<AppendBatch> spares = new ArrayDeque<>();
 
@@ -146,7 +149,7 @@ final class JournalWriter implements Runnable {
   @Override
   public void run() {
     try {
-      while (queue.await()) {
+      while (queue.await(!lastPromised)) {
         delay.await();
         step();
       }
@@ -306,6 +309,7 @@ final class JournalWriter implements Runnable {
     // A client that settles begins to wait only after its record is appended.
     sync = sync || needsSync(first);
     lastSynced = sync;
+    lastPromised = sync || first.isPromised();
     if (sync) {
       sync();
     } else if (intervalSync.isPresent()) {
