@@ -19,6 +19,7 @@ import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.LightEntry;
+import io.blipmq.core.topic.Listeners;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -184,7 +185,8 @@ final class FloodTest {
     sendUntilOneWaits();
     assertThat(other.publishAtOnce(quick)).isFalse();
     assertThat(other.publishAtOnce(only, List.of(quick, quick))).isFalse();
-    assertThat(other.tryPublish(only, Publication.of(List.of(Message.of("m"))), new Answer()))
+    var listeners = new Listeners(new PublishListener[] {new Answer()}, new int[] {1});
+    assertThat(other.tryPublish(only, Publication.of(List.of(Message.of("m"))), listeners))
         .isFalse();
     awaitAnswers();
     assertThat(other.publishAtOnce(quick)).isTrue();

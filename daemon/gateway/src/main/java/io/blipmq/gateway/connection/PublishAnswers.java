@@ -188,6 +188,18 @@ public final class PublishAnswers {
     }
   }
 
+  /** Adds a message that is marked as retained, and becomes the value of its name. */
+  public void batchRetained(BrokerTopic topic, Message value, Answer answer) {
+    publishing = true;
+    try {
+      batcher.addRetained(topic, value, answer);
+    } finally {
+      publishing = false;
+    }
+    answer.topic = topic;
+    track(answer);
+  }
+
   /** Adds a QoS 0 message for which {@link PublishedTopics#unlessLight} has found no topic. */
   public void batchLight(BrokerAccess broker, String topic, Message message) {
     publishing = true;

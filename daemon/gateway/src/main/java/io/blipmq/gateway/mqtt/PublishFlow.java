@@ -162,10 +162,12 @@ final class PublishFlow {
         answers.batch(target, message, answer);
         return;
       }
-      answers.flush();
-      if (incoming != null) {
-        peer.hub().store().put(session, publish.packetId(), incoming);
+      if (incoming == null) {
+        answers.batchRetained(target, message, answer);
+        return;
       }
+      answers.flush();
+      peer.hub().store().put(session, publish.packetId(), incoming);
       Publication publication = publication(message, incoming).withRetains(publish.retain());
       answers.publish(target, publication, answer, answer);
     } catch (BlipException e) {
@@ -194,13 +196,13 @@ final class PublishFlow {
     answers.flush();
   }
 
-  private Publication publication(Message message, Session.@Nullable Incoming incoming) {
+  private Publication publication(Message message, Session.Incoming incoming) {
     return new Publication(
         List.of(message),
         Durability.MEMORY,
         Publication.DEADLINE_NANOS,
-        incoming == null || !session.persistent ? 0 : incoming.producer,
-        incoming == null ? 0 : incoming.sequence,
+        session.persistent ? incoming.producer : 0,
+        incoming.sequence,
         Routing.byKey());
   }
 

@@ -1,13 +1,13 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
-import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
+import io.blipmq.core.access.PublishBatch.Kind;
 import io.blipmq.core.registry.LightTopics;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Listeners;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -82,11 +82,19 @@ public final class PublishBatcher {
    * @throws BlipException.InvalidRequest if the routing names a partition that does not exist
    */
   public void add(BrokerTopic topic, Message message, @Nullable PublishListener listener) {
-    PublishBatch open = open(topic.partition(message, routing), message, listener != null, false);
+    Kind kind = listener == null ? Kind.UNANSWERED : Kind.ANSWERED;
+    PublishBatch open = open(topic.partition(message, routing), message, kind);
     open.append(message);
     if (listener != null) {
       open.endPublish(listener);
     }
+  }
+
+  /** Like {@link #add}, for a message that is marked as retained, and becomes its name's value. */
+  public void addRetained(BrokerTopic topic, Message value, PublishListener listener) {
+    PublishBatch open = open(topic.partition(value, routing), value, Kind.RETAINED);
+    open.append(value);
+    open.endPublish(listener);
   }
 
   /**
@@ -119,7 +127,7 @@ public final class PublishBatcher {
     if (batch != null && !batch.isLast(to)) {
       flush();
     }
-    PublishBatch open = open(to, unit.getFirst(), true, inTransaction);
+    PublishBatch open = open(to, unit.getFirst(), inTransaction ? Kind.ATOMIC : Kind.ANSWERED);
     for (int i = 0; i < unit.size(); i++) {
       open.append(unit.get(i));
     }
@@ -129,13 +137,12 @@ public final class PublishBatcher {
   /**
    * Returns the batch for the next publish. Flushes the current one if the publish cannot join it.
    */
-  private PublishBatch open(
-      Partition to, Message next, boolean hasListener, boolean inTransaction) {
+  private PublishBatch open(Partition to, Message next, Kind kind) {
     PublishBatch open = batch;
-    if (open == null || !open.admits(to, next, hasListener, inTransaction)) {
+    if (open == null || !open.admits(to, next, kind)) {
       PublishBatch previous = open;
       flush();
-      open = new PublishBatch(hasListener, inTransaction, previous);
+      open = new PublishBatch(kind, previous);
       batch = open;
     }
     open.continueIn(to);
@@ -162,7 +169,7 @@ public final class PublishBatcher {
     all.prefetch();
     int listener = 0;
     for (int run = 0; run < all.runs(); run++) {
-      if (all.hasListeners) {
+      if (all.kind != Kind.UNANSWERED) {
         listener = publishWithListeners(all, run, listener);
       } else {
         publishWithoutListeners(all, run);
@@ -193,7 +200,7 @@ public final class PublishBatcher {
       return;
     }
     if (to.topic().publishAtOnce(to, message) < 0) {
-      publish(false, to, List.of(message), owner.listenerFor(name, message));
+      publish(false, to, publication(List.of(message)), owner.listenerFor(name, message));
     }
   }
 
@@ -211,7 +218,7 @@ public final class PublishBatcher {
         publish(
             all.runs() > 1,
             to,
-            List.of(message),
+            publication(List.of(message)),
             owner.listenerFor(topic.nameOf(message), message));
       }
     }
@@ -226,7 +233,7 @@ public final class PublishBatcher {
     }
     if (end - first == 1 || !publishTogether(all, to, first, end)) {
       for (int i = first; i < end; i++) {
-        publish(all.runs() > 1, to, all.copy(i, i + 1), all.listener(i));
+        publish(all.runs() > 1, to, publication(all, i, i + 1), all.listener(i));
       }
     }
     return end;
@@ -240,11 +247,12 @@ public final class PublishBatcher {
       ends[i - first] = all.start(i + 1) - all.start(first);
     }
     var each = new Listeners(listeners, ends);
-    if (all.atomic) {
-      publish(all.runs() > 1, to, all.copy(first, end), each);
+    Publication together = publication(all, first, end);
+    if (all.kind == Kind.ATOMIC) {
+      publish(all.runs() > 1, to, together, each);
       return true;
     }
-    if (stopped || !to.topic().tryPublish(to, publication(all.copy(first, end)), each)) {
+    if (stopped || !to.topic().tryPublish(to, together, each)) {
       return false;
     }
     owner.published();
@@ -252,18 +260,18 @@ public final class PublishBatcher {
   }
 
   private void publish(
-      boolean hasWaited, Partition to, List<Message> unit, PublishListener listener) {
+      boolean hasWaited, Partition to, Publication unit, PublishListener listener) {
     if (stopped) {
       return;
     }
     try {
       // A publish that has waited for other topics must not be refused for a deletion meanwhile.
       if (hasWaited && to.topic().deleted()) {
-        String name = to.topic().nameOf(unit.getFirst());
+        String name = to.topic().nameOf(unit.messages().getFirst());
         BrokerTopic next = to.topic().successor(name);
-        next.publish(publication(next.label(name, unit)), listener);
+        next.publish(unit.withMessages(next.label(name, unit.messages())), listener);
       } else {
-        to.topic().publish(to, publication(unit), listener);
+        to.topic().publish(to, unit, listener);
       }
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
@@ -271,52 +279,11 @@ public final class PublishBatcher {
     owner.published();
   }
 
-  private Publication publication(List<Message> unit) {
-    return new Publication(unit, atLeast, deadlineNanos, 0, 0, routing);
+  private Publication publication(PublishBatch all, int first, int end) {
+    return publication(all.copy(first, end)).withRetains(all.kind == Kind.RETAINED);
   }
 
-  /** Reports the outcome of a batch to each of its publishes, with that publish's own offsets. */
-  private static final class Listeners implements PublishListener {
-    private final PublishListener[] listeners;
-    private final int[] ends;
-
-    Listeners(PublishListener[] listeners, int[] ends) {
-      this.listeners = listeners;
-      this.ends = ends;
-    }
-
-    @Override
-    public void placed(long firstOffset, int count) {
-      int start = 0;
-      for (int i = 0; i < listeners.length; i++) {
-        listeners[i].placed(firstOffset + start, ends[i] - start);
-        start = ends[i];
-      }
-    }
-
-    @Override
-    public void stamped(long millis) {
-      for (PublishListener listener : listeners) {
-        listener.stamped(millis);
-      }
-    }
-
-    @Override
-    public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      int start = 0;
-      for (int i = 0; i < listeners.length; i++) {
-        long offset =
-            firstOffset == Confirmation.UNKNOWN_OFFSET ? firstOffset : firstOffset + start;
-        listeners[i].confirmed(partition, offset, ends[i] - start, durability);
-        start = ends[i];
-      }
-    }
-
-    @Override
-    public void refused(ErrorCode code, String message) {
-      for (PublishListener listener : listeners) {
-        listener.refused(code, message);
-      }
-    }
+  private Publication publication(List<Message> unit) {
+    return new Publication(unit, atLeast, deadlineNanos, 0, 0, routing);
   }
 }

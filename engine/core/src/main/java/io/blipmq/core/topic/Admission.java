@@ -54,6 +54,35 @@ final class Admission {
     topic.store(partition, publication.withRetains(false), undoing);
   }
 
+  /** Like {@link #retain}, for several values: all of them without waiting, or none. */
+  static boolean tryRetain(
+      TopicRules rules, Partition partition, Publication publication, Listeners listeners) {
+    if (partition.appender().publishersWait()) {
+      return false;
+    }
+    List<Message> values = publication.messages();
+    var undoing = new TopicRules.Retaining[values.size()];
+    int retained = 0;
+    boolean stored = false;
+    try {
+      for (; retained < undoing.length; retained++) {
+        Message value = values.get(retained);
+        String name = partition.topic().nameOf(value);
+        undoing[retained] = rules.retainer().retain(name, value, listeners.get(retained));
+      }
+    } catch (BlipException _) {
+      // The value gets this refusal again when it is published alone.
+    }
+    if (retained == undoing.length) {
+      stored =
+          partition.appender().tryPublish(publication.withRetains(false), listeners.with(undoing));
+    }
+    while (!stored && retained > 0) {
+      undoing[--retained].undo();
+    }
+    return stored;
+  }
+
   /** Returns the listener to publish with; null if the publication is refused or is a duplicate. */
   static @Nullable PublishListener admit(
       TopicRules rules, Publication publication, PublishListener listener) {

@@ -23,7 +23,8 @@ import java.util.function.Predicate;
  * @param routing how the partition is chosen
  * @param dedupMillis when the window of its deduplication ids begins; set by the engine, and 0 if
  *     it is not deduplicated
- * @param retains whether its only message becomes the retained value, unless it is a duplicate
+ * @param retains whether its message becomes the retained value, unless it is a duplicate. Only
+ *     {@link BrokerTopic#tryPublish} takes several.
  */
 public record Publication(
     List<Message> messages,
@@ -139,7 +140,7 @@ public record Publication(
         List.of(marked), atLeast, deadlineNanos, producer, sequence, routing, 0, true);
   }
 
-  /** Sets whether to retain the only message, which must already be marked as retained. */
+  /** Sets whether to retain the message, which must already be marked as retained. */
   public Publication withRetains(boolean wanted) {
     return new Publication(
         messages, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis, wanted);
@@ -169,7 +170,8 @@ public record Publication(
     return this;
   }
 
-  Publication withMessages(List<Message> others) {
+  /** Returns this publication with other messages. */
+  public Publication withMessages(List<Message> others) {
     return new Publication(
         others, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis, retains);
   }

@@ -61,7 +61,13 @@ public record TopicRules(
      * @return the listener to publish it with, which undoes this if the message is refused
      * @throws io.blipmq.api.BlipException.QueueFull if there is no memory for it
      */
-    PublishListener retain(String topic, Message message, PublishListener listener);
+    Retaining retain(String topic, Message message, PublishListener listener);
+  }
+
+  /** Receives the outcome of publishing a retained message. */
+  public interface Retaining extends PublishListener {
+    /** Restores the previous value without telling the publisher. No outcome may follow. */
+    void undo();
   }
 
   /** Decides how long the log keeps dead letters that a group has acknowledged. Any thread. */

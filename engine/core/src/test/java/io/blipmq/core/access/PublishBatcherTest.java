@@ -11,6 +11,7 @@ import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
@@ -230,6 +231,72 @@ class PublishBatcherTest implements PublishBatcher.Owner {
 
     assertThat(outcomes()).containsExactly("TOO_LARGE", "waits", "waits", "waits");
     assertThat(topic().publishedSinceStart()).isZero();
+  }
+
+  @Test
+  void storesTheRetainedValuesOfSeveralNamesInOneRecord() {
+    engine.broker.admin().create("p/#", TopicOptions.defaults());
+    retain("p/1=a", "p/2=b", "p/1=c", "p/3=d", "p/3=");
+
+    assertThat(outcomes()).containsExactly("0", "1", "2", "3", "4");
+    assertThat(recordSizes()).containsExactly(5);
+    assertThat(values()).containsExactly("p/1=c", "p/2=b");
+    assertThat(engine.broker.retained().value("p/1").offset()).isEqualTo(2);
+  }
+
+  @Test
+  void keepsOnlyTheRetainedValuesThatFit() {
+    var options = TopicOptions.defaults().withRetention(Retention.ofMessages(4), WhenFull.FAIL);
+    engine.broker.admin().create("p/#", options);
+    retain("p/1=a", "p/2=b", "p/3=c", "p/1=d");
+
+    assertThat(outcomes()).containsExactly("0", "1", "QUEUE_FULL", "QUEUE_FULL");
+    assertThat(values()).containsExactly("p/1=a", "p/2=b");
+  }
+
+  @Test
+  void retainsNothingAfterTheOwnerHasStopped() {
+    engine
+        .broker
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(1), WhenFull.FAIL));
+    retain("t=a", "t=b", "t=c");
+    published = batcher::stop;
+
+    assertThat(outcomes()).containsExactly("0", "waits", "waits");
+    assertThat(values()).containsExactly("t=a");
+    assertThat(engine.broker.retained().value("t").changing()).isFalse();
+  }
+
+  @Test
+  void restoresTheValuesOfARecordThatFailsOnDisk() {
+    engine.broker.admin().create("p/#", TopicOptions.defaults());
+    retain("p/1=a");
+    assertThat(outcomes()).containsExactly("0");
+    retain("p/1=b", "p/2=c", "p/1=d");
+    log.failWith(new BlipException.StorageFailed("broken"));
+
+    assertThat(outcomes()).endsWith("STORAGE_FAILED", "STORAGE_FAILED", "STORAGE_FAILED");
+    assertThat(values()).containsExactly("p/1=a");
+  }
+
+  /** Adds retained messages, each given as {@code name=text}. */
+  private void retain(String... changes) {
+    for (String change : changes) {
+      String[] parts = change.split("=", -1);
+      BrokerTopic topic = engine.broker.topic(parts[0]);
+      Message value = Message.builder(parts[1]).header(BrokerTables.WAS_RETAINED, "1").build();
+      batcher.addRetained(topic, topic.label(parts[0], value), answer());
+    }
+  }
+
+  private List<String> values() {
+    return engine
+        .broker
+        .retained()
+        .matching("#", "")
+        .map(one -> one.getKey() + "=" + one.getValue().text())
+        .toList();
   }
 
   @Test

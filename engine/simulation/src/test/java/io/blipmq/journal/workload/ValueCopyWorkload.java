@@ -6,10 +6,13 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.core.access.PublishBatcher;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorkload;
@@ -29,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * A subscriber with removals, whose copy must equal the broker's retained values whenever it has
  * caught up. Values expire, are cleared and leave its filter, while it lags or is cut off.
  */
-public final class ValueCopyWorkload implements SimulationWorkload, SubscriberSink {
+public final class ValueCopyWorkload
+    implements SimulationWorkload, PublishBatcher.Owner, SubscriberSink {
   private static final List<String> TOPICS = List.of("copied/a", "copied/b", "copied/c");
 
   private final SimulationWorld world;
@@ -50,7 +54,8 @@ public final class ValueCopyWorkload implements SimulationWorkload, SubscriberSi
 
   @Override
   public void addActions(SimulationActions actions) {
-    actions.always(8, this::retain);
+    actions.always(6, this::retain);
+    actions.always(2, this::retainSeveral);
     actions.always(4, () -> read(1 + random.nextInt(4)));
     actions.add(1, this::cut);
     actions.add(1, () -> world.deleteTopic(anyTopic()));
@@ -63,23 +68,44 @@ public final class ValueCopyWorkload implements SimulationWorkload, SubscriberSi
 
   private void retain() {
     String topic = anyTopic();
-    Message value =
-        Message.builder(random.nextInt(5) == 0 ? "" : "value " + published++)
-            .retained()
-            .key(random.nextInt(3) == 0 ? "out" : "in")
-            .qos(random.nextInt(4) == 0 ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
-            .ttlMillis(random.nextBoolean() ? 0 : 1 + random.nextInt(3_000))
-            .createdMillis(world.time().wallMillis())
-            .build();
-    SimulationTrace.say("retain '%s' in %s: %s", value.text(), topic, value);
+    Message value = nextValue().retained().build();
     world
         .broker()
         .topic(topic)
         .publish(
             new Publication(List.of(value), Durability.MEMORY, 0, 0, 0, Routing.byKey()),
-            world.listener((_, refusal) ->
-                SimulationTrace.say("'%s' in %s is answered: %s", value.text(), topic, refusal)));
+            listenerFor(topic, value));
   }
+
+  /** Sends the values of one read, as an MQTT connection does. */
+  private void retainSeveral() {
+    String topic = anyTopic();
+    var batcher = new PublishBatcher(this);
+    batcher.options(Durability.MEMORY, 0, Routing.byKey());
+    for (int left = random.nextInt(2, 5); left > 0; left--) {
+      Message value = nextValue().header(BrokerTables.WAS_RETAINED, "1").build();
+      batcher.addRetained(world.broker().topic(topic), value, listenerFor(topic, value));
+    }
+    batcher.flush();
+  }
+
+  private Message.Builder nextValue() {
+    return Message.builder(random.nextInt(5) == 0 ? "" : "value " + published++)
+        .key(random.nextInt(3) == 0 ? "out" : "in")
+        .qos(random.nextInt(4) == 0 ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
+        .ttlMillis(random.nextBoolean() ? 0 : 1 + random.nextInt(3_000))
+        .createdMillis(world.time().wallMillis());
+  }
+
+  @Override
+  public PublishListener listenerFor(String topic, Message value) {
+    SimulationTrace.say("retain '%s' in %s: %s", value.text(), topic, value);
+    return world.listener((_, refusal) ->
+        SimulationTrace.say("'%s' in %s is answered: %s", value.text(), topic, refusal));
+  }
+
+  @Override
+  public void published() {}
 
   /** Polls only after a signal, so that a lost signal leaves the copy wrong. */
   private void read(int most) {

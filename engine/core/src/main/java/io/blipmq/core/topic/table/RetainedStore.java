@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.EngineClock;
@@ -130,21 +129,19 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** Retains or clears a message, as in [MQTT-3.3.1-5], [MQTT-3.3.1-6] and [MQTT-3.3.1-7]. */
   @Override
-  public synchronized PublishListener retain(
+  public synchronized TopicRules.Retaining retain(
       String topic, Message message, PublishListener listener) {
     if (message.isDelayed()) {
       throw new BlipException.InvalidRequest(
           "a retained message cannot be delayed, because it is its topic's value at once; delay an"
               + " ordinary message, and let its consumer set the value");
     }
-    Message before = table.get(topic);
+    Message before;
     if (message.size() == 0) {
+      before = table.get(topic);
       table.remove(topic, Table.NOBODY);
-    } else if (message.qos() == QoS.AT_MOST_ONCE) {
-      table.putExpendable(topic, message);
-      noteTtl(message);
     } else {
-      table.put(topic, message, Table.NOBODY);
+      before = table.replace(topic, message);
       noteTtl(message);
     }
     List<Message> candidates = unconfirmed.computeIfAbsent(topic, key -> new ArrayList<>(2));
@@ -177,6 +174,10 @@ public final class RetainedStore implements TopicRules.Retainer {
       candidates.subList(0, index).clear();
       forgetIfSettled(topic, candidates);
       places.put(topic, place);
+      if (message.size() > 0) {
+        wake(topic);
+        return;
+      }
     } else if (place.follows(current) && forgetOvertaken(topic, message)) {
       ended(topic, List.of(confirmedValue(topic)), message);
       if (candidates == null) {
@@ -212,6 +213,10 @@ public final class RetainedStore implements TopicRules.Retainer {
     if (!isChanging(topic) && table.get(topic) == null) {
       places.remove(topic);
     }
+    wake(topic);
+  }
+
+  private void wake(String topic) {
     Set<Runnable> due = waiting.remove(topic);
     if (due != null) {
       due.forEach(Runnable::run);
@@ -287,8 +292,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
   }
 
-  /** Receives the outcome of publishing a retained message. */
-  private final class Kept implements PublishListener {
+  private final class Kept implements TopicRules.Retaining {
     private final String topic;
     private final Message message;
     private final Place began;
@@ -302,8 +306,13 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
 
     @Override
-    public void duplicated() {
+    public void undo() {
       withdraw(topic, message, Table.NOBODY);
+    }
+
+    @Override
+    public void duplicated() {
+      undo();
       listener.duplicated();
     }
 

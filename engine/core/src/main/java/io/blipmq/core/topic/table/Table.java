@@ -3,6 +3,7 @@ package io.blipmq.core.topic.table;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.EngineServices;
@@ -108,22 +109,28 @@ public final class Table {
    * @throws BlipException.QueueFull if the memory limit leaves no room for it; nothing has changed
    */
   public synchronized void put(String key, Message value, MessageLog.AppendListener stored) {
-    boolean wasAbsent = set(key, value);
+    boolean wasAbsent = set(key, value) == null;
     append(new LogRecord.TablePut(name, key, value), wasAbsent, stored);
   }
 
   /**
-   * Like {@link #put}, for a value that a crash may lose. If the log refuses it, it waits for the
-   * next checkpoint, and does not take the room of the records that could empty the log.
+   * Like {@link #put}, but returns the value before. A crash may lose a value with QoS 0. If the
+   * log refuses it, it waits for the next checkpoint, and does not take the room of the records
+   * that could empty the log.
    */
-  synchronized void putExpendable(String key, Message value) {
-    var _ = set(key, value);
+  synchronized @Nullable Message replace(String key, Message value) {
+    Message before = set(key, value);
     var record = new LogRecord.TablePut(name, key, value);
-    services.log().ifPresent(log -> log.append(record, Durability.MEMORY, NOBODY));
+    if (value.qos() == QoS.AT_MOST_ONCE) {
+      services.log().ifPresent(log -> log.append(record, Durability.MEMORY, NOBODY));
+    } else {
+      append(record, before == null, NOBODY);
+    }
+    return before;
   }
 
-  /** Returns whether the key is new. */
-  private boolean set(String key, Message value) {
+  /** Returns the value before. */
+  private @Nullable Message set(String key, Message value) {
     Message before = entries.get(key);
     long more = cost(key, value) - (before == null ? 0 : cost(key, before));
     RetainedQuota quota = more > 0 ? quotas.apply(key) : null;
@@ -138,7 +145,7 @@ public final class Table {
     count(key, before, value);
     take(more);
     entries.put(key, value);
-    return before == null;
+    return before;
   }
 
   /** Puts a value without checking the memory limit, for example to restore the previous value. */
