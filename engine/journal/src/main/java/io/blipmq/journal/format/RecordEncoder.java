@@ -11,9 +11,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Encodes the payload of a record: type, version and body. Allocates nothing. Not thread-safe,
- * except for {@link #bytes}. Topic, partition and subscription numbers are u32, and counters that
- * can grow larger are u64. Lists and texts begin with their length as u32.
+ * Encodes the payload of a record: type, version and body. Not thread-safe, except for {@link
+ * #bytes}. Topic, partition and subscription numbers are u32, and counters that can grow larger are
+ * u64. Lists and texts begin with their length as u32.
  */
 public final class RecordEncoder {
   private static final int DURATION_BYTES = Long.BYTES + Integer.BYTES;

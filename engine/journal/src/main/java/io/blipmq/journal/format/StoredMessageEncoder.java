@@ -6,10 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 
-/**
- * Encodes messages as {@link StoredMessageDescriptor} describes, without allocating. Not
- * thread-safe.
- */
+/** Encodes messages as {@link StoredMessageDescriptor} describes. Not thread-safe. */
 final class StoredMessageEncoder implements Message.PayloadReader {
   private ByteBuffer target = ByteBuffer.allocate(0).order(ByteOrder.LITTLE_ENDIAN);
 

@@ -1,11 +1,11 @@
 package io.blipmq.journal.format;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
- * Encodes a string as a u32 length and UTF-8. It is hand-written because the JDK's encoders
- * allocate for each string. A lone surrogate becomes a question mark, as in {@link
- * String#getBytes}.
+ * Encodes a string as a u32 length and UTF-8. A lone surrogate becomes a question mark. Publishers
+ * compute the size, so that allocates nothing.
  */
 final class TextEncoder {
   private TextEncoder() {}
@@ -16,33 +16,8 @@ final class TextEncoder {
   }
 
   static void encode(String text, ByteBuffer target) {
-    int start = target.position();
-    target.putInt(0);
-    int length = text.length();
-    for (int i = 0; i < length; i++) {
-      char c = text.charAt(i);
-      if (c < 0x80) {
-        target.put((byte) c);
-      } else if (c < 0x800) {
-        target.put((byte) (0xC0 | c >> 6)).put(continuation(c));
-      } else if (!Character.isSurrogate(c)) {
-        target.put((byte) (0xE0 | c >> 12)).put(continuation(c >> 6)).put(continuation(c));
-      } else if (isPair(text, i)) {
-        int point = Character.toCodePoint(c, text.charAt(++i));
-        target
-            .put((byte) (0xF0 | point >> 18))
-            .put(continuation(point >> 12))
-            .put(continuation(point >> 6))
-            .put(continuation(point));
-      } else {
-        target.put((byte) '?');
-      }
-    }
-    target.putInt(start, target.position() - start - Integer.BYTES);
-  }
-
-  private static byte continuation(int bits) {
-    return (byte) (0x80 | (bits & 0x3F));
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    target.putInt(bytes.length).put(bytes);
   }
 
   private static int utf8Bytes(String text) {
