@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -33,14 +34,38 @@ final class Browser implements AutoCloseable {
   private static final Duration LONG = Duration.ofSeconds(90);
   private static final JsonMapper MAPPER = JsonMapper.shared();
 
+  /** The owner of the process that {@link #shared} uses. */
+  private static @Nullable Browser host;
+
   private final Process process;
   private final Path port;
+  private final boolean isShared;
   private final HttpClient http = HttpClient.newHttpClient();
   private @Nullable DevTools tools;
 
-  private Browser(Process process, Path port) {
+  /** In a shared process: the connection to the process, and the ID of this browser's profile. */
+  private @Nullable DevTools control;
+
+  private String profile = "";
+
+  private Browser(Process process, Path port, boolean isShared) {
     this.process = process;
     this.port = port;
+    this.isShared = isShared;
+  }
+
+  /**
+   * Opens a private window, with its own cookies and storage, in a Chromium that runs until the JVM
+   * ends. Skips the test where there is none.
+   */
+  static synchronized Browser shared() throws IOException {
+    Browser running = host;
+    if (running == null || !running.process.isAlive()) {
+      running = open(Files.createTempDirectory(Path.of("target").toAbsolutePath(), "chromium-"));
+      Runtime.getRuntime().addShutdownHook(new Thread(running::close));
+      host = running;
+    }
+    return new Browser(running.process, running.port, true);
   }
 
   /** Starts one in that folder; skips the test where there is none. */
@@ -67,7 +92,7 @@ final class Browser implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("browser.txt").toFile())
             .start();
-    return new Browser(process, profile.resolve("DevToolsActivePort"));
+    return new Browser(process, profile.resolve("DevToolsActivePort"), false);
   }
 
   /** Opens a page in place of the last one. */
@@ -128,11 +153,12 @@ final class Browser implements AutoCloseable {
     }
   }
 
-  /** Lets pages write to the clipboard, although a script makes the clicks. */
+  /** Lets the pages of a {@link #shared} one write to the clipboard, although a script clicks. */
   void permitClipboard() throws IOException, InterruptedException {
     var permissions = List.of("clipboardReadWrite", "clipboardSanitizedWrite");
-    tools().call("Browser.grantPermissions", Map.of("permissions", permissions));
     tools().call("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
+    var grant = Map.of("permissions", permissions, "browserContextId", profile);
+    control().call("Browser.grantPermissions", grant);
   }
 
   /** Steps in a tab. */
@@ -140,18 +166,16 @@ final class Browser implements AutoCloseable {
     void run() throws IOException, InterruptedException;
   }
 
-  /** Opens a second tab, takes the steps there, and returns to the first one. */
+  /** Opens a second tab in a {@link #shared} one, takes the steps there, and returns. */
   void inAnotherTab(Steps steps) throws IOException, InterruptedException {
     DevTools first = tools();
-    String tab =
-        first.call("Target.createTarget", Map.of("url", "about:blank")).get("targetId").asString();
-    String server = "ws://127.0.0.1:" + Files.readAllLines(port).getFirst();
-    tools = DevTools.open(http, URI.create(server + "/devtools/page/" + tab));
+    String tab = newTab();
+    tools = connect("/devtools/page/" + tab);
     try {
       steps.run();
     } finally {
       tools = first;
-      first.call("Target.closeTarget", Map.of("targetId", tab));
+      control().call("Target.closeTarget", Map.of("targetId", tab));
       first.call("Page.bringToFront", Map.of());
     }
   }
@@ -168,20 +192,51 @@ final class Browser implements AutoCloseable {
       Awaitility.await()
           .atMost(LONG)
           .until(() -> Files.exists(port) && Files.readAllLines(port).size() > 1);
-      URI list = URI.create("http://127.0.0.1:" + Files.readAllLines(port).getFirst() + "/json");
-      String pages =
-          http.send(HttpRequest.newBuilder(list).build(), HttpResponse.BodyHandlers.ofString())
-              .body();
-      String page = MAPPER.readTree(pages).get(0).get("webSocketDebuggerUrl").asString();
-      known = DevTools.open(http, URI.create(page));
+      known = connect("/devtools/page/" + (isShared ? newProfile() : firstTab()));
       tools = known;
     }
     return known;
   }
 
+  private DevTools connect(String path) throws IOException {
+    String server = "ws://127.0.0.1:" + Files.readAllLines(port).getFirst();
+    return DevTools.open(http, URI.create(server + path));
+  }
+
+  private String firstTab() throws IOException, InterruptedException {
+    URI list = URI.create("http://127.0.0.1:" + Files.readAllLines(port).getFirst() + "/json");
+    String pages =
+        http.send(HttpRequest.newBuilder(list).build(), HttpResponse.BodyHandlers.ofString())
+            .body();
+    return MAPPER.readTree(pages).get(0).get("id").asString();
+  }
+
+  /** Returns its first tab. Chromium discards the profile and its tabs when the connection ends. */
+  private String newProfile() throws IOException, InterruptedException {
+    control = connect(Files.readAllLines(port).get(1));
+    JsonNode created =
+        control().call("Target.createBrowserContext", Map.of("disposeOnDetach", true));
+    profile = created.get("browserContextId").asString();
+    return newTab();
+  }
+
+  private String newTab() throws InterruptedException {
+    var blank = Map.of("url", "about:blank", "browserContextId", profile);
+    return control().call("Target.createTarget", blank).get("targetId").asString();
+  }
+
+  private DevTools control() {
+    return Objects.requireNonNull(control, "only a shared browser can do this");
+  }
+
   /** Ends it with everything that it has started, which keeps files in the folder open. */
   @Override
   public void close() {
+    if (isShared) {
+      Optional.ofNullable(control).ifPresent(connection -> connection.socket.abort());
+      http.shutdownNow();
+      return;
+    }
     List<ProcessHandle> children = process.descendants().toList();
     children.forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly().onExit().join();

@@ -38,7 +38,7 @@ final class ConsoleActionsSystemTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
     browser.watch();
@@ -55,6 +55,8 @@ final class ConsoleActionsSystemTest {
   /** The browser also reports the requests that the broker refuses, which these tests provoke. */
   @AfterEach
   void noScriptHasFailed() throws IOException, InterruptedException {
+    // The page could otherwise be refused something during the next test.
+    browser.go("about:blank");
     assertThat(browser.complaints()).allMatch(one -> one.contains("\"source\":\"network\""));
   }
 
@@ -104,6 +106,21 @@ final class ConsoleActionsSystemTest {
     window.press("Change").fill("For at most", "1ms").press("Save").see("deletes 10 messages");
     window.press("Cancel").press("Change").fill("For at most", "1h");
     window.fill("Time to live", "1ms").press("Save").see("deletes or expires 10 messages");
+  }
+
+  /** A topic without a retention can keep less than before. */
+  @Test
+  void emptyingTheLastLimitAsksFirst() throws Exception {
+    var retention = new Retention(100_000, 0, Duration.ZERO);
+    broker.topics().create("pantry", TopicOptions.defaults().withRetention(retention));
+    ConsoleWindow window = console("topics/pantry?tab=figures");
+
+    window.press("Change").fill("Keep at most", "0").press("Save").see("limited history");
+    assertThat(broker.topics().describe("pantry").options().retention()).hasValue(retention);
+
+    window.fill("Type pantry", "pantry").press("Save and delete").see("were saved");
+    assertThat(broker.topics().describe("pantry").options().retention()).isEmpty();
+    assertThat(browser.complaints()).isEmpty();
   }
 
   @Test

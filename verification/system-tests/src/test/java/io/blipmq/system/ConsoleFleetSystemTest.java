@@ -31,7 +31,7 @@ final class ConsoleFleetSystemTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
     for (int number = 4700; number < 4712; number++) {

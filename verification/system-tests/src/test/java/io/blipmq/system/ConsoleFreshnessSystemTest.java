@@ -43,7 +43,7 @@ final class ConsoleFreshnessSystemTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
     browser.watch();

@@ -54,7 +54,7 @@ final class ConsoleIncidentSystemTest {
 
   @BeforeAll
   static void start() throws Exception {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     try (Daemon first = Daemon.in(folder).start();
         BlipMQ before = first.client();
         Consumer mailer = before.topic("mail").subscribe("mailer")) {

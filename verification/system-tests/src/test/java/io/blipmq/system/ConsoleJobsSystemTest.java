@@ -41,7 +41,7 @@ final class ConsoleJobsSystemTest {
 
   @BeforeAll
   static void start() throws Exception {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
     browser.watch();

@@ -67,7 +67,7 @@ final class ConsoleKeysSystemTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     browser.permitClipboard();
     locked = daemon("keys", CONFIG);
   }

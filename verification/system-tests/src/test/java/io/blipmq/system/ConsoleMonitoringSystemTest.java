@@ -36,7 +36,7 @@ final class ConsoleMonitoringSystemTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     daemon =
         Daemon.in(folder)
             .with(

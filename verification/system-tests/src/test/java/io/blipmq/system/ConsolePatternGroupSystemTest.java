@@ -23,13 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConsolePatternGroupSystemTest {
   private static final Duration LONG = Duration.ofMinutes(1);
 
-  @TempDir private static Path profile;
-
   private static Browser browser;
 
   @BeforeAll
   static void start() throws IOException {
-    browser = Browser.open(profile);
+    browser = Browser.shared();
   }
 
   @AfterAll

@@ -24,7 +24,7 @@ final class ConsolePicturesSystemTest {
   private static final @Nullable String PICTURES = System.getProperty("blipmq.pictures");
 
   /** How long the broker is busy before the pictures are taken: charts need some time. */
-  private static final int SECONDS = Integer.getInteger("blipmq.pictures.after", 5);
+  private static final int SECONDS = Integer.getInteger("blipmq.pictures.after", 0);
 
   @TempDir Path folder;
 
@@ -65,7 +65,7 @@ final class ConsolePicturesSystemTest {
 
   @Test
   void showsEachScreen() throws Exception {
-    try (Browser browser = Browser.open(folder);
+    try (Browser browser = Browser.shared();
         Daemon daemon = Daemon.in(folder).with("BLIPMQ_CONNECTORS_WEBHOOKS", WEBHOOK).start();
         BusyShop shop = BusyShop.open(daemon)) {
       browser.watch();
@@ -85,7 +85,7 @@ final class ConsolePicturesSystemTest {
 
   @Test
   void showsAHealthyBroker() throws Exception {
-    try (Browser browser = Browser.open(folder);
+    try (Browser browser = Browser.shared();
         Daemon daemon = Daemon.in(folder).start();
         BusyShop shop = BusyShop.healthy(daemon)) {
       browser.watch();

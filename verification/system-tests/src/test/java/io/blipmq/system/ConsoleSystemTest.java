@@ -47,7 +47,7 @@ final class ConsoleSystemTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    browser = Browser.open(folder);
+    browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
     browser.watch();
