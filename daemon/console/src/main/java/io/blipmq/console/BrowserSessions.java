@@ -206,7 +206,7 @@ final class BrowserSessions implements Authenticator {
         }));
   }
 
-  /** Ends the browser's session, and clears its cookie. */
+  /** Ends the browser's session. */
   void logout(Exchange exchange) {
     LoginCookie.of(exchange.request().headers()).ifPresent(this::forget);
     exchange.answer(forgotten(exchange, Response.empty(HttpResponseStatus.NO_CONTENT)));
@@ -221,9 +221,15 @@ final class BrowserSessions implements Authenticator {
     sessions.remove(cookie);
   }
 
-  private static Response forgotten(Exchange exchange, Response response) {
-    return response.with(
-        HttpHeaderNames.SET_COOKIE,
-        LoginCookie.set(exchange.request().headers(), "", Duration.ZERO));
+  /**
+   * Clears a dead cookie only on a broker without keys, where it would hide the anonymous login.
+   * Elsewhere a late answer would clear the cookie of a login that another tab has made since.
+   */
+  private Response forgotten(Exchange exchange, Response response) {
+    return keys.required()
+        ? response
+        : response.with(
+            HttpHeaderNames.SET_COOKIE,
+            LoginCookie.set(exchange.request().headers(), "", Duration.ZERO));
   }
 }

@@ -132,6 +132,27 @@ final class ConsoleIT {
     }
   }
 
+  /** The tabs of a browser share its cookie, which may belong to a newer login by now. */
+  @Test
+  void lateAnswersAboutAnEndedLoginLeaveTheCookieAlone() throws Exception {
+    try (BlipServer server = start(Map.of("allowed_api_keys", "k"))) {
+      String ended = cookie(send(server, "POST", "/console/login", "Authorization", "Bearer k"));
+      for (HttpResponse<String> late :
+          List.of(
+              send(server, "POST", "/console/logout", "Cookie", ended),
+              send(server, "GET", "/console/login", "Cookie", ended),
+              send(server, "GET", "/console/login"))) {
+        assertThat(late.headers().allValues("set-cookie")).as("%s", late).isEmpty();
+      }
+
+      // The cookie that is left grants nothing, and hides no key.
+      assertThat(send(server, "GET", STATS, "Cookie", ended).statusCode()).isEqualTo(401);
+      assertThat(send(server, "GET", STATS + "?access_token=k", "Cookie", ended).statusCode())
+          .isEqualTo(200);
+      token(send(server, "POST", "/console/login", "Cookie", ended, "Authorization", "Bearer k"));
+    }
+  }
+
   @Test
   void changesNothingWhereItIsReadOnly() throws Exception {
     try (BlipServer server = start(Map.of("console.read_only", "true"))) {

@@ -53,8 +53,7 @@ public final class Exchange {
     this.connection = connection;
     this.request = request;
     this.access = access;
-    this.login =
-        access.principal().holdsToken() ? Optional.empty() : LoginCookie.used(request.headers());
+    this.login = request.login();
   }
 
   public Request request() {

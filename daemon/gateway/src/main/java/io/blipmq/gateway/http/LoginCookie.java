@@ -40,9 +40,10 @@ public final class LoginCookie {
         .findFirst();
   }
 
-  /** Returns the cookie's value, unless the request has an API key header, which wins. */
-  static Optional<String> used(HttpHeaders headers) {
-    return ApiKey.isInHeader(headers) ? Optional.empty() : of(headers);
+  /** Returns the cookie's value, unless the request has an API key or a token, which wins. */
+  static Optional<String> used(HttpRequest head, Query query) {
+    boolean hasKey = ApiKey.isInHeader(head.headers()) || ApiKey.of(head, query).isPresent();
+    return hasKey ? Optional.empty() : of(head.headers());
   }
 
   /** Browsers share cookies between the ports of a host, so the port is in the name. */

@@ -58,6 +58,11 @@ public final class Request {
         .map(value -> Percent.headerText(name, value));
   }
 
+  /** Returns the cookie of the console login that identifies the sender, if one does. */
+  Optional<String> login() {
+    return LoginCookie.used(head, query());
+  }
+
   /** The whole body; not a copy. */
   public byte[] body() {
     return body;

@@ -171,8 +171,8 @@ sealed interface RequestAdmission {
       throw new BlipException.NotPermitted(
           "a token only reads messages without a group; send this request from your server");
     }
-    Optional<String> cookie = LoginCookie.used(head.headers());
-    if (token || cookie.isEmpty()) {
+    Optional<String> cookie = LoginCookie.used(head, query);
+    if (cookie.isEmpty()) {
       return ApiKey.login(key, services);
     }
     Principal principal =
