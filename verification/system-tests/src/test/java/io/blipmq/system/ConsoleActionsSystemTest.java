@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.Schedule;
+import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import java.io.IOException;
@@ -35,19 +37,27 @@ final class ConsoleActionsSystemTest {
   private static Browser browser;
   private static Daemon daemon;
   private static BlipMQ broker;
+  private static Traffic traffic;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
+    traffic = Traffic.on(broker, "traffic");
     browser.watch();
     browser.look(1280, 800, false);
+  }
+
+  @AfterEach
+  void theTrafficStillRuns() {
+    traffic.awaitMore(0);
   }
 
   @AfterAll
   static void stop() {
     browser.close();
+    traffic.close();
     broker.close();
     daemon.close();
   }
@@ -91,6 +101,13 @@ final class ConsoleActionsSystemTest {
     return broker.topics().describe(topic).partitions().stream()
         .mapToLong(one -> one.depth())
         .sum();
+  }
+
+  /** Returns the number of the message from {@link Traffic#on}. */
+  private static long acknowledgeNext(Consumer consumer) throws InterruptedException {
+    Delivery delivery = consumer.receive(LONG).orElseThrow();
+    consumer.settle(new Settlement.Accept(List.of(delivery))).join();
+    return Long.parseLong(delivery.text().substring("noise ".length()));
   }
 
   @Test
@@ -179,6 +196,39 @@ final class ConsoleActionsSystemTest {
       window.press("Move").see("readers has been moved");
       publish("feed", 1, "next");
       assertThat(consumer.receive(LONG).orElseThrow().text()).isEqualTo("next");
+    }
+  }
+
+  @Test
+  void aMoveOnABusyTopicNeitherRepeatsNorSkipsWhatFollowsItsPreview() throws Exception {
+    var patient = SubscribeOptions.group("followers").withAckDeadline(Duration.ofHours(1));
+    try (Consumer consumer = broker.subscribe("wire", patient);
+        Traffic wire = Traffic.on(broker, "wire")) {
+      wire.awaitMore(2);
+      ConsoleWindow window = console("groups/wire/followers").press("Move …");
+      window.press("To the end").see("messages will be skipped");
+      wire.awaitMore(2);
+      long passed = wire.published();
+      long last;
+      do {
+        last = acknowledgeNext(consumer);
+      } while (last < passed);
+
+      window.press("Move").see("followers has been moved");
+      assertThat(acknowledgeNext(consumer)).isEqualTo(last + 1);
+    }
+  }
+
+  @Test
+  void aBusyTopicAtItsLimitIsDeletedOnlyWithItsNewMessages() throws Exception {
+    broker.topics().create("rush", TopicOptions.defaults().withRetention(Retention.ofMessages(3)));
+    try (Traffic rush = Traffic.on(broker, "rush")) {
+      rush.awaitMore(3);
+      ConsoleWindow window = console("topics/rush").press("Delete").see("This deletes the topic");
+      rush.awaitMore(1);
+      window.fill("Type rush", "rush").press("Delete").see("Nothing was deleted");
+      assertThat(depth("rush")).isPositive();
+      window.press("Also delete").press("Delete").see("rush was deleted");
     }
   }
 

@@ -40,19 +40,27 @@ final class ConsoleFreshnessSystemTest {
   private static Browser browser;
   private static Daemon daemon;
   private static BlipMQ broker;
+  private static Traffic traffic;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
+    traffic = Traffic.on(broker, "traffic");
     browser.watch();
     browser.look(1280, 800, false);
+  }
+
+  @AfterEach
+  void theTrafficStillRuns() {
+    traffic.awaitMore(0);
   }
 
   @AfterAll
   static void stop() {
     browser.close();
+    traffic.close();
     broker.close();
     daemon.close();
   }
@@ -286,6 +294,52 @@ final class ConsoleFreshnessSystemTest {
     window.see("second quote").fill("Text in", "third").see("No match");
     publish("ticker", 1, "third quote");
     window.see("third quote");
+  }
+
+  @Test
+  void aBusyTopicIsNeverCalledEmpty() throws Exception {
+    Retention fifty = Retention.ofMessages(50);
+    broker.topics().create("rapids", TopicOptions.defaults().withRetention(fifty));
+    try (Traffic rapids = Traffic.on(broker, "rapids")) {
+      rapids.awaitMore(2);
+      ConsoleWindow window = console("topics/rapids").see("noise");
+      String untilReplaced =
+          """
+          { let calledEmpty = false;
+            const main = document.querySelector('main');
+            new MutationObserver(() => (calledEmpty ||= main.innerText.includes('is empty')))
+              .observe(main, { subtree: true, childList: true, characterData: true });
+            const newest = () => main.innerText.match(/noise \\d+/)?.[0];
+            until('a message', newest)
+              .then(first => until('a newer message', () => (newest() ?? first) !== first))
+              .then(() => calledEmpty); }
+          """;
+      assertThat(browser.run(untilReplaced)).isEqualTo("false");
+      assertThat(window.shows("could not be loaded")).isFalse();
+    }
+  }
+
+  @Test
+  void aSearchFromATimeEndsOnABusyTopicAndFindsWhatArrivesLater() throws Exception {
+    ConsoleWindow window = console("topics/traffic?from=2001-01-01T00:00:00Z&text=signal");
+    window.see("No match");
+    publish("traffic", 1, "a signal");
+    window.see("a signal");
+  }
+
+  @Test
+  void aRepeatedReadWaitsForItsLastAnswer() throws Exception {
+    console("settings").see("wal.fsync_policy");
+    String unanswered =
+        """
+        import(document.querySelector('script').src).then(async ({ app }) => {
+          let [rounds, reads] = [0, 0];
+          const looks = [() => rounds++, () => new Promise(() => reads++)];
+          await until('two rounds', () => looks.forEach(app.repeat) ?? rounds >= 2);
+          return reads;
+        })
+        """;
+    assertThat(browser.run(unanswered)).isEqualTo("1");
   }
 
   @Test

@@ -38,18 +38,26 @@ final class ConsoleJobsSystemTest {
   private static Browser browser;
   private static Daemon daemon;
   private static BlipMQ broker;
+  private static Traffic traffic;
 
   @BeforeAll
   static void start() throws Exception {
     browser = Browser.shared();
     daemon = Daemon.in(folder).start();
     broker = daemon.client();
+    traffic = Traffic.on(broker, "traffic");
     browser.watch();
+  }
+
+  @AfterEach
+  void theTrafficStillRuns() {
+    traffic.awaitMore(0);
   }
 
   @AfterAll
   static void stop() {
     browser.close();
+    traffic.close();
     broker.close();
     daemon.close();
   }
@@ -163,7 +171,21 @@ final class ConsoleJobsSystemTest {
       }
       await().atMost(LONG).until(() -> broker.admin().groupStats("parts/#", "workers").lag() == 0);
     }
-    open("parts%2F%23", 1280).see("latest 20 dead letters").see("2 ×\nout of stock").see("18 ×");
+    ConsoleWindow window = open("parts%2F%23", 1280);
+    window.see("latest 20 dead letters").see("2 ×\nout of stock").see("18 ×");
+
+    // One topic that cannot be read does not hide the errors of the others.
+    browser.run(
+        """
+        { const send = fetch;
+          window.fetch = async (url, options) => url.includes('dlq~2Fparts~2F1~2F')
+            ? Response.json({ detail: 'refused' }, { status: 403 }) : send(url, options); }
+        """);
+    window.go("groups").go("groups/parts%2F%23/workers").see("1 ×\nout of stock").see("18 ×");
+
+    // An empty list speaks only for its own topic.
+    window.go("dead-letters/parts%2F0/workers").press("Discard all");
+    window.fill("Type workers", "workers").press("Discard").see("no failed messages from parts/0");
   }
 
   @Test

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -64,12 +65,25 @@ final class ConsoleKeysSystemTest {
 
   private static Browser browser;
   private static Daemon locked;
+  private static BlipMQ client;
+  private static Traffic traffic;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     browser = Browser.shared();
     browser.permitClipboard();
     locked = daemon("keys", CONFIG);
+    client = connect(locked);
+    traffic = Traffic.on(client, "traffic");
+  }
+
+  private static BlipMQ connect(Daemon daemon) {
+    return BlipMQ.connect(ConnectOptions.to("127.0.0.1:" + daemon.port()).withApiKey("s3cret-all"));
+  }
+
+  @AfterEach
+  void theTrafficStillRuns() {
+    traffic.awaitMore(0);
   }
 
   /** Each test begins without a login. */
@@ -83,6 +97,8 @@ final class ConsoleKeysSystemTest {
   @AfterAll
   static void stop() {
     browser.close();
+    traffic.close();
+    client.close();
     locked.close();
   }
 
@@ -221,6 +237,34 @@ final class ConsoleKeysSystemTest {
   }
 
   @Test
+  void aDialogThatAnotherKeysLoginClosesSaysThatNothingWasDone() throws Exception {
+    ConsoleWindow window = logIn(locked.port(), "s3cret-all").go("topics").press("New topic");
+    replaceLogin("s3cret-operator");
+    window.fill("Name", "refused").press("Create").see("Not confirmed").see("in as operator");
+    assertThat(client.topics().list()).noneMatch(topic -> topic.name().equals("refused"));
+  }
+
+  @Test
+  void aDialogIsClosedBeforeThePageWorksWithAnotherKey() throws Exception {
+    logIn(locked.port(), "s3cret-all").go("topics").press("New topic").see("Partitions");
+    replaceLogin("s3cret-operator");
+    String openAtFirstRequest =
+        """
+        new Promise(answer => {
+          const send = fetch;
+          window.fetch = (url, options) => {
+            if (url.endsWith('/broker')) {
+              answer(document.querySelectorAll('dialog[open]').length);
+            }
+            return send(url, options);
+          };
+          new BroadcastChannel('blipmq-login').postMessage('');
+        })
+        """;
+    assertThat(browser.run(openAtFirstRequest)).isEqualTo("0");
+  }
+
+  @Test
   void anAnswerOnAccessEndsWithItsQuestion() throws Exception {
     ConsoleWindow window = logIn(locked.port(), "s3cret-all").go("keys").press("Check access");
     window.fill("Topic", "orders").press("Ask").seeNoMore("Enter a topic");
@@ -244,6 +288,9 @@ final class ConsoleKeysSystemTest {
     window.fill("May use the groups", "line-*").press("Create").see("blipmq_");
     browser.escape();
     browser.escape();
+    // Nor does a new login with the same key close it.
+    replaceLogin("s3cret-all");
+    browser.run("import(document.querySelector('script').src).then(({ app }) => app.live.lost())");
     assertThat(browser.run("document.querySelector('dialog[open]')?.innerText"))
         .contains("blipmq_");
     window.press("Copy and close").seeNoMore("blipmq_").see("line-*").checkButtonsInReach();
@@ -275,10 +322,8 @@ final class ConsoleKeysSystemTest {
   void oneOfThousandsOfDevicesIsFoundBannedAndReadmitted() throws Exception {
     List<MqttSocket> devices = new ArrayList<>();
     try (Daemon daemon = daemon("devices", CONFIG + DEVICES);
-        BlipMQ broker =
-            BlipMQ.connect(
-                ConnectOptions.to("127.0.0.1:" + daemon.port()).withApiKey("s3cret-all"));
-        Traffic traffic = Traffic.start(broker, "readings/")) {
+        BlipMQ broker = connect(daemon);
+        Traffic readings = Traffic.start(broker, "readings/")) {
       // Sessions that begin together share their syncs.
       try (var connecting = Executors.newFixedThreadPool(32)) {
         for (int number = 0; number < 3_000; number++) {
@@ -307,7 +352,9 @@ final class ConsoleKeysSystemTest {
       window.press("New ban").fill("Login", "reader").fill("Duration", "3600000");
       window.see("has 0 connections").press("Ban").see("in 59 min");
       window.go("sessions").fill("Client ID or login", "pump-299").see("11 sessions");
-      assertThat(traffic.published()).isPositive();
+      browser.look(1280, 800, false);
+      window.see("Login").see("fleet");
+      assertThat(readings.published()).isPositive();
     } finally {
       for (MqttSocket device : devices) {
         device.close();

@@ -19,6 +19,7 @@ export default function sessions(app) {
     search: () => app.query.get('search'),
     columns: [
       { title: 'Client', by: row => row.client, cell: row => html`<b>${row.client}</b> <span class=${row.connected ? 'tag ok' : 'tag'}>${row.connected ? 'connected' : 'offline'}</span>` },
+      { title: 'Login', minor: true, by: row => row.owner ?? '', cell: row => row.owner ?? '' },
       { title: 'Since', minor: true, cell: row => (row.since ? ago(row.since) : '') },
       { title: 'Expires', minor: true, cell: row => (row.connected ? '' : row.expires ? ago(row.expires) : 'never') },
       { title: 'Lag', right: true, by: row => row.queued, cell: row => compact(row.queued) },
