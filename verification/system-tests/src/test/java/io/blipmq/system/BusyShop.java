@@ -1,6 +1,7 @@
 package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -112,6 +113,11 @@ final class BusyShop implements AutoCloseable {
   /** Does not wait: the next tick comes soon. */
   private void publish(String topic, Message message) {
     var ignored = broker.topic(topic).publishAsync(message);
+  }
+
+  /** Waits until both groups that reject messages have dead letters. */
+  void awaitDeadLetters() {
+    await().atMost(Duration.ofMinutes(1)).until(() -> broker.admin().deadLetters("", 9).size() > 1);
   }
 
   /** Fails if its traffic has ended, which a refused message does. */

@@ -14,7 +14,6 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,7 +72,7 @@ final class ConsoleFreshnessSystemTest {
   }
 
   private static ConsoleWindow console(String screen) throws IOException, InterruptedException {
-    return ConsoleWindow.open(browser, daemon.port()).go(screen);
+    return ConsoleWindow.open(browser, daemon.port()).hurried().go(screen);
   }
 
   private static void publish(String topic, int count, String text) {
@@ -214,33 +213,6 @@ final class ConsoleFreshnessSystemTest {
   }
 
   @Test
-  void theEndOfALoginLeadsToTheFormAndBack(@TempDir Path own) throws Exception {
-    String config =
-        "[server]\nport = 0\n[metrics]\nport = 0\n[auth]\nallowed_api_keys = [\"s3cret-all\"]\n";
-    Path file = Files.writeString(own.resolve("blipmq.toml"), config);
-    try (Daemon locked = Daemon.in(own).withConfig(file).start()) {
-      ConsoleWindow window = ConsoleWindow.open(browser, locked.port());
-      window.fill("API key", "s3cret-all").press("Log in").see("This broker");
-      window.go("publish?topic=orders").see("Templates").press("Publish").see("Offset 0");
-      window
-          .go("topics/orders?tab=figures")
-          .see("No subscriptions")
-          .press("Purge")
-          .see("1 message");
-
-      // The broker forgets the login, as after twelve hours; BrowserSessionsTest moves the clock.
-      browser.run(
-          """
-          fetch('login').then(answer => answer.json())
-            .then(({ token }) => fetch('logout', { method: 'POST', headers: { 'X-CSRF-Token': token } }))
-            .then(() => '')
-          """);
-      window.see("Your login has ended").fill("API key", "s3cret-all").press("Log in");
-      window.see("Messages\n1");
-    }
-  }
-
-  @Test
   void aPageFollowsAChangeOfLeader(@TempDir Path own) throws Exception {
     try (RunningCluster cluster = new RunningCluster(own, 3).withSteadyLeader().start();
         BlipMQ client = cluster.client()) {
@@ -256,11 +228,11 @@ final class ConsoleFreshnessSystemTest {
   }
 
   @Test
-  void anOverviewThatCouldNotBeLoadedSaysSo(@TempDir Path own) throws Exception {
-    try (Daemon node = Daemon.in(own).start()) {
-      ConsoleWindow window = ConsoleWindow.open(browser, node.port()).see("This broker");
+  void anOverviewThatCouldNotBeLoadedSaysSo() throws Exception {
+    try (PoorLink link = new PoorLink(daemon.port())) {
+      ConsoleWindow window = ConsoleWindow.open(browser, link.port()).see("This broker");
       window.go("settings").see("wal.fsync_policy");
-      assertThat(node.stop()).isZero();
+      link.goDown();
       window.see("The broker is not responding").press("Overview").see("Furthest behind");
       assertThat(window.shows("No group is behind")).isFalse();
       window.see("This could not be loaded");

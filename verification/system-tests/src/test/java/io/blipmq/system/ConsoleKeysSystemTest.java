@@ -72,6 +72,7 @@ final class ConsoleKeysSystemTest {
   static void start() throws IOException, InterruptedException {
     browser = Browser.shared();
     browser.permitClipboard();
+    browser.watch();
     locked = daemon("keys", CONFIG);
     client = connect(locked);
     traffic = Traffic.on(client, "traffic");
@@ -214,6 +215,27 @@ final class ConsoleKeysSystemTest {
       assertThat(browser.run("fetch('../api/v1/stats').then(answer => answer.status)"))
           .isEqualTo("401");
     }
+  }
+
+  @Test
+  void theEndOfALoginLeadsToTheFormAndBack() throws Exception {
+    var _ = browser.complaints();
+    ConsoleWindow window = logIn(locked.port(), "s3cret-all");
+    window.go("publish?topic=receipts").see("Templates").press("Publish").see("Offset 0");
+    window.go("topics/receipts?tab=figures").see("No subscriptions");
+    window.press("Purge").see("1 message");
+
+    // The broker forgets the login, as after twelve hours; BrowserSessionsTest moves the clock.
+    browser.run(
+        """
+        fetch('login').then(answer => answer.json())
+          .then(({ token }) => fetch('logout', { method: 'POST', headers: { 'X-CSRF-Token': token } }))
+          .then(() => '')
+        """);
+    window.see("Your login has ended").fill("API key", "s3cret-all").press("Log in");
+    window.see("Messages\n1");
+    assertThat(browser.complaints())
+        .allMatch(one -> one.matches(".*\"source\":\"(network|security)\".*"));
   }
 
   @Test

@@ -71,6 +71,7 @@ final class ConsolePicturesSystemTest {
       browser.watch();
       ConsoleWindow window = ConsoleWindow.open(browser, daemon.port()).see("Messages per second");
       window.stay(SECONDS);
+      shop.awaitDeadLetters();
       for (Screen screen : SCREENS) {
         browser.look(1280, 800, false);
         window.go(screen.address()).see(screen.text());

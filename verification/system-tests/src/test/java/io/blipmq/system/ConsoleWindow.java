@@ -55,6 +55,13 @@ final class ConsoleWindow {
     }
   }
 
+  /** Speeds up the page's clock, so that what it refreshes every few seconds comes each second. */
+  ConsoleWindow hurried() throws IOException, InterruptedException {
+    browser.run(
+        "{ const now = performance.now.bind(performance); performance.now = () => 5 * now(); } ''");
+    return this;
+  }
+
   /** Goes to a screen as a link does. */
   ConsoleWindow go(String screen) throws IOException, InterruptedException {
     browser.run("visit(" + text("#/" + screen) + ")");
