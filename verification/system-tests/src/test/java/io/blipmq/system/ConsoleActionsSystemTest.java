@@ -3,7 +3,6 @@ package io.blipmq.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
@@ -13,55 +12,18 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** An action of the console does what it has shown, once, and reports what the broker did. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("slow")
-final class ConsoleActionsSystemTest {
-  private static final Duration LONG = Duration.ofSeconds(60);
-
-  @TempDir private static Path folder;
-
-  private static Browser browser;
-  private static Daemon daemon;
-  private static BlipMQ broker;
-  private static Traffic traffic;
-
-  @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    browser = Browser.shared();
-    daemon = Daemon.in(folder).start();
-    broker = daemon.client();
-    traffic = Traffic.on(broker, "traffic");
-    browser.watch();
-    browser.look(1280, 800, false);
-  }
-
-  @AfterEach
-  void theTrafficStillRuns() {
-    traffic.awaitMore(0);
-  }
-
-  @AfterAll
-  static void stop() {
-    browser.close();
-    traffic.close();
-    broker.close();
-    daemon.close();
-  }
-
+final class ConsoleActionsSystemTest extends ConsoleWithTraffic {
   /** The browser also reports the requests that the broker refuses, which these tests provoke. */
   @AfterEach
   void noScriptHasFailed() throws IOException, InterruptedException {
@@ -72,29 +34,6 @@ final class ConsoleActionsSystemTest {
 
   private static ConsoleWindow console(String screen) throws IOException, InterruptedException {
     return ConsoleWindow.open(browser, daemon.port()).go(screen);
-  }
-
-  private static void publish(String topic, int count, String text) {
-    broker.topic(topic).publishBatch(Collections.nCopies(count, Message.of(text))).join();
-  }
-
-  /** Makes dead letters of the group {@code workers}. */
-  private static void fail(String topic, int count, String text) throws InterruptedException {
-    long before = letters(topic);
-    try (Consumer workers = broker.subscribe(topic, "workers")) {
-      publish(topic, count, text);
-      for (int i = 0; i < count; i++) {
-        workers.reject(workers.receive(LONG).orElseThrow(), "broken");
-      }
-      await().atMost(LONG).until(() -> letters(topic) == before + count);
-    }
-  }
-
-  private static long letters(String topic) {
-    return broker.admin().deadLetters("", 100).stream()
-        .filter(one -> one.topic().equals(topic))
-        .mapToLong(one -> one.count())
-        .sum();
   }
 
   private static long depth(String topic) {

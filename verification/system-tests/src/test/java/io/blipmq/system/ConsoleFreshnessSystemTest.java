@@ -1,7 +1,6 @@
 package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -20,9 +19,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,39 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What the console shows is current or has its age, and no click leads nowhere. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("slow")
-final class ConsoleFreshnessSystemTest {
-  private static final Duration LONG = Duration.ofSeconds(60);
-
-  @TempDir private static Path folder;
-
-  private static Browser browser;
-  private static Daemon daemon;
-  private static BlipMQ broker;
-  private static Traffic traffic;
-
-  @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    browser = Browser.shared();
-    daemon = Daemon.in(folder).start();
-    broker = daemon.client();
-    traffic = Traffic.on(broker, "traffic");
-    browser.watch();
-    browser.look(1280, 800, false);
-  }
-
-  @AfterEach
-  void theTrafficStillRuns() {
-    traffic.awaitMore(0);
-  }
-
-  @AfterAll
-  static void stop() {
-    browser.close();
-    traffic.close();
-    broker.close();
-    daemon.close();
-  }
-
+final class ConsoleFreshnessSystemTest extends ConsoleWithTraffic {
   /** The browser also reports requests that fail or are redirected, which these tests provoke. */
   @AfterEach
   void noScriptHasFailed() throws IOException, InterruptedException {
@@ -73,29 +38,6 @@ final class ConsoleFreshnessSystemTest {
 
   private static ConsoleWindow console(String screen) throws IOException, InterruptedException {
     return ConsoleWindow.open(browser, daemon.port()).hurried().go(screen);
-  }
-
-  private static void publish(String topic, int count, String text) {
-    broker.topic(topic).publishBatch(Collections.nCopies(count, Message.of(text))).join();
-  }
-
-  /** Makes dead letters of the group {@code workers}. */
-  private static void fail(String topic, int count, String text) throws InterruptedException {
-    long before = letters(topic);
-    try (Consumer workers = broker.subscribe(topic, "workers")) {
-      publish(topic, count, text);
-      for (int i = 0; i < count; i++) {
-        workers.reject(workers.receive(LONG).orElseThrow(), "broken");
-      }
-      await().atMost(LONG).until(() -> letters(topic) == before + count);
-    }
-  }
-
-  private static long letters(String topic) {
-    return broker.admin().deadLetters("", 100).stream()
-        .filter(one -> one.topic().equals(topic))
-        .mapToLong(one -> one.count())
-        .sum();
   }
 
   @Test
@@ -277,18 +219,39 @@ final class ConsoleFreshnessSystemTest {
       ConsoleWindow window = console("topics/rapids").see("noise");
       String untilReplaced =
           """
-          { let calledEmpty = false;
-            const main = document.querySelector('main');
-            new MutationObserver(() => (calledEmpty ||= main.innerText.includes('is empty')))
-              .observe(main, { subtree: true, childList: true, characterData: true });
-            const newest = () => main.innerText.match(/noise \\d+/)?.[0];
+          { const calledEmpty = watchFor('is empty');
+            const newest = () => document.body.innerText.match(/noise \\d+/)?.[0];
             until('a message', newest)
               .then(first => until('a newer message', () => (newest() ?? first) !== first))
-              .then(() => calledEmpty); }
+              .then(calledEmpty); }
           """;
       assertThat(browser.run(untilReplaced)).isEqualTo("false");
       assertThat(window.shows("could not be loaded")).isFalse();
     }
+  }
+
+  @Test
+  void aListThatIsReplacedWhileItLoadsOlderMessagesIsNotCalledEmpty() throws Exception {
+    broker.topics().create("relay", TopicOptions.defaults().withRetention(Retention.ofMessages(2)));
+    publish("relay", 2, "first baton");
+    ConsoleWindow window = console("settings").see("wal.fsync_policy");
+    browser.run(
+        """
+        var calledEmpty = watchFor('is empty');
+        { const [send, noticed] = [fetch, Promise.withResolvers()];
+          window.fetch = async (url, options) => {
+            await (/before=\\d/.test(url) && noticed.promise);
+            const answer = await send(url, options);
+            if (url.endsWith('after=&max=1')) {
+              answer.clone().text().then(noticed.resolve);
+            }
+            return answer;
+          }; }
+        """);
+    window.go("topics/relay").see("first baton");
+    publish("relay", 2, "second baton");
+    window.see("second baton");
+    assertThat(browser.run("calledEmpty()")).isEqualTo("false");
   }
 
   @Test

@@ -28,6 +28,14 @@ var shown = element => element.checkVisibility({ visibilityProperty: true });
 var see = text => until(text, () => document.body.innerText.includes(text) && 'seen');
 var gone = text => until(`the end of ${text}`, () => !document.body.innerText.includes(text) && 'gone');
 
+/** Returns a function that tells whether a text has appeared since this call, however briefly. */
+function watchFor(text) {
+  let appeared = false;
+  new MutationObserver(() => (appeared ||= document.body.textContent.includes(text)))
+    .observe(document.body, { subtree: true, childList: true, characterData: true });
+  return () => appeared;
+}
+
 /** Follows a link, and waits until the last screen has been replaced. */
 async function visit(hash) {
   const changed = Promise.withResolvers();

@@ -27,6 +27,7 @@ export class MessagePages {
   #ended = false;
   #caughtUp = false;
   #busy = false;
+  #idle = Promise.withResolvers();
   /** Whether the request on its way only checks what the page says, and so is not announced. */
   #checking = false;
   #closed = false;
@@ -102,6 +103,7 @@ export class MessagePages {
       return;
     }
     [this.#busy, this.#checking, this.#paused] = [true, checking, undefined];
+    this.#idle = Promise.withResolvers();
     try {
       await step();
       this.#failure = undefined;
@@ -115,6 +117,7 @@ export class MessagePages {
       }
     }
     this.#busy = false;
+    this.#idle.resolve(undefined);
     this.app.draw();
   }
 
@@ -180,6 +183,10 @@ export class MessagePages {
   /** Removes the messages that the topic no longer has. They are the last rows, so no other row moves. */
   async dropDeleted() {
     const first = offsets((await api.get(this.path, { after: '', max: 1 })).before);
+    // An emptied list could not begin again during another step, and would say that the topic is empty.
+    while (this.#busy) {
+      await this.#idle.promise;
+    }
     this.messages = this.messages.filter(message => message.offset >= first[message.partition]);
     this.app.draw();
     if (this.messages.length === 0) {
