@@ -1,18 +1,24 @@
 import com.sun.management.OperatingSystemMXBean;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.DeliveryListener;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
+import io.blipmq.api.TlsOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.TopicOptions;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -36,8 +42,14 @@ public class GuideRows {
 
   static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** How far the publisher may run ahead. Some peers have no backpressure of their own. */
-  private static final int MAX_AHEAD = 4000;
+  /** The server's certificate, if it uses TLS. */
+  private static final String CERTIFICATE = System.getProperty("certificate", "");
+
+  private static final int PUBLISHERS = Integer.getInteger("publishers", 1);
+  private static final long HANDLER_NANOS = 1_000_000L * Integer.getInteger("handlerMillis", 0);
+
+  /** How far the publishers may run ahead. Some peers have no backpressure of their own. */
+  private static final int MAX_AHEAD = HANDLER_NANOS == 0 ? 4000 : 50;
 
   private static final int SENDS_PER_CLOCK_READ = 50;
   private static final int IDLE_REQUESTERS = 1000;
@@ -45,10 +57,11 @@ public class GuideRows {
 
   /**
    * The number of topics in a row with "topics". A row with "new" has one for each message. The
-   * subscriber reads them with one pattern.
+   * subscriber reads them with one pattern, which a row with "pattern" declares as a topic.
    */
   private static final int TOPICS = 1000;
 
+  private final AtomicLong sent = new AtomicLong();
   private final AtomicLong received = new AtomicLong();
   final String topic =
       "t" + System.nanoTime() + "x".repeat(Math.max(0, Integer.getInteger("nameBytes", 20) - 20));
@@ -84,7 +97,7 @@ public class GuideRows {
       case "jdk" -> submissionPublisher();
       case "bus" -> embedded(BlipMQ.open());
       case "journal" -> embedded(BlipMQ.open(EmbeddedOptions.journaled(Path.of("data"))));
-      case "remote" -> blipMq(BlipMQ.connect(address), BlipMQ.connect(address));
+      case "remote" -> blipMq(connect(), connect());
       default -> throw new IllegalArgumentException("unknown product " + row.getFirst());
     };
   }
@@ -92,15 +105,24 @@ public class GuideRows {
   private void takeTurns() throws Exception {
     Callable<?> send = sender();
     var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-    long sent = 0;
+    ExecutorService others = Executors.newCachedThreadPool();
     for (String seconds = IO.readln(); seconds != null; seconds = IO.readln()) {
       long cpuNanos = system.getProcessCpuTime();
-      long before = sent;
+      long before = sent.get();
       long beganNanos = System.nanoTime();
-      sent = sendUntil(beganNanos + (long) (Double.parseDouble(seconds) * 1e9), send, sent);
-      awaitAll(sent);
-      double rate = (sent - before) * 1e9 / (System.nanoTime() - beganNanos);
-      double micros = (system.getProcessCpuTime() - cpuNanos) / 1e3 / (sent - before);
+      long endNanos = beganNanos + (long) (Double.parseDouble(seconds) * 1e9);
+      List<Future<?>> publishers = new ArrayList<>();
+      for (int i = 1; i < PUBLISHERS; i++) {
+        publishers.add(others.submit(() -> sendUntil(endNanos, send)));
+      }
+      sendUntil(endNanos, send);
+      for (Future<?> publisher : publishers) {
+        publisher.get();
+      }
+      awaitAll(sent.get());
+      long count = sent.get() - before;
+      double rate = count * 1e9 / (System.nanoTime() - beganNanos);
+      double micros = (system.getProcessCpuTime() - cpuNanos) / 1e3 / count;
       System.out.println("turn " + rate + " " + micros);
     }
   }
@@ -115,24 +137,35 @@ public class GuideRows {
     }
   }
 
-  private long sendUntil(long endNanos, Callable<?> send, long sentBefore) throws Exception {
-    long sent = sentBefore;
+  private Void sendUntil(long endNanos, Callable<?> send) throws Exception {
     while (System.nanoTime() - endNanos < 0) {
-      if (sent - received.get() > MAX_AHEAD) {
+      if (sent.get() - received.get() > MAX_AHEAD) {
         LockSupport.parkNanos(20_000);
         continue;
       }
-      for (int i = 0; i < SENDS_PER_CLOCK_READ; i++, sent++) {
+      for (int i = 0; i < SENDS_PER_CLOCK_READ; i++) {
         send.call();
       }
+      sent.addAndGet(SENDS_PER_CLOCK_READ);
     }
-    return sent;
+    return null;
   }
 
   /** Counts a message or a reply. */
   public Object count(Object message) {
+    if (HANDLER_NANOS > 0) {
+      LockSupport.parkNanos(HANDLER_NANOS);
+    }
     received.incrementAndGet();
     return message;
+  }
+
+  private BlipMQ connect() {
+    ConnectOptions plain = ConnectOptions.to(address);
+    return BlipMQ.connect(
+        CERTIFICATE.isEmpty()
+            ? plain
+            : plain.withTls(TlsOptions.defaults().withTrust(Path.of(CERTIFICATE))));
   }
 
   private Callable<?> embedded(BlipMQ bus) {
@@ -142,6 +175,9 @@ public class GuideRows {
   private Callable<?> blipMq(BlipMQ in, BlipMQ out) {
     boolean group = row.contains("group") || row.contains("request");
     String pattern = hasManyTopics ? topic + "/#" : topic;
+    if (row.contains("pattern")) {
+      in.topics().create(pattern, TopicOptions.defaults());
+    }
     Consumer consumer = group ? in.subscribe(pattern, "workers") : in.subscribe(pattern);
     Supplier<Message> message =
         row.contains("qos0")
@@ -183,7 +219,7 @@ public class GuideRows {
     BlipMQ connection = shared;
     for (int i = 0; i < IDLE_REQUESTERS; i++) {
       if (row.contains("apart") && i % (IDLE_REQUESTERS / IDLE_CONNECTIONS) == 0) {
-        connection = BlipMQ.connect(address);
+        connection = connect();
       }
       connection.requester(replies);
     }

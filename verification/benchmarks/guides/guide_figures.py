@@ -5,7 +5,8 @@ Each row has a JVM of its own, which measures its first second and warms up. The
 Markdown table of medians; a ratio is the median of the rounds' ratios. Fails unless every message arrives.
 
 Requires a built checkout and JDK 25; the peers require install-peers.sh and nats-server. JAVA_OPTS adds options to the
-measured JVM; -Dbytes=N sets the size of a payload, and -DnameBytes=N about that of a topic's name.
+measured JVM: -Dbytes=N sets the size of a payload, -DnameBytes=N about that of a topic's name, -Dpublishers=N the
+number of publishing threads, and -DhandlerMillis=N the time that a handler takes.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from pathlib import Path
 from statistics import median
 
 sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("scripts", "benchmarks")]
-from broker_process import ROOT
+from broker_process import HOST, ROOT
 from libraries import java_libraries, jdk_tool
 from peers import JAVA_PEERS, JETSTREAM, is_installed
 from servers import Server, temporary_folder
@@ -39,7 +40,8 @@ COMPARISONS = {
     "bus": ["guava", "vertx", "jdk"],
     "bus-group": ["guava", "vertx"],
     "bus-listen": ["guava"],
-    "bus-topics": ["bus"],
+    "bus-topics": ["bus", "guava"],
+    "bus-topics-pattern": ["bus", "guava"],
     "bus-new": ["bus"],
     "journal-group": [],
     "bus-request": ["vertx-request"],
@@ -51,6 +53,8 @@ COMPARISONS = {
     "remote-group-async-new": ["jetstream-async-new"],
     "remote-async-qos0-new": ["nats-new"],
     "remote-async-qos0-topics": ["nats-topics"],
+    "remote-async-qos0-topics-pattern": ["nats-topics"],
+    "remote-async-qos0-new-pattern": ["nats-new"],
     "remote-request": ["nats-request"],
     "remote-request-qos0": ["nats-request"],
     "remote-request-idle": ["remote-request"],
@@ -80,12 +84,14 @@ def build(rows: list[str]) -> None:
 class Row:
     """The JVM of a row, warmed up, and its measurements. It runs until the stack closes."""
 
-    def __init__(self, stack: ExitStack, name: str, checkout: Path, port: int, warm_up: float) -> None:
+    def __init__(
+        self, stack: ExitStack, name: str, checkout: Path, port: int, warm_up: float, certificate: str
+    ) -> None:
         self.name = name
         self.rates: list[float] = []
         self.cpu_micros: list[float] = []
         java = [jdk_tool("java"), *os.environ.get("JAVA_OPTS", "").split(), "-cp", class_path(checkout)]
-        command = [*java, program(name), name.removesuffix(OTHER), str(port)]
+        command = [*java, f"-Dcertificate={certificate}", program(name), name.removesuffix(OTHER), str(port)]
         folder = temporary_folder(stack)
         pipe = subprocess.PIPE
         self.process = stack.enter_context(subprocess.Popen(command, cwd=folder, stdin=pipe, stdout=pipe, text=True))
@@ -107,10 +113,20 @@ class Row:
         self.cpu_micros.append(micros)
 
 
+def tls_settings(stack: ExitStack) -> dict[str, str]:
+    folder = temporary_folder(stack)
+    cert, key = str(folder / "cert.pem"), str(folder / "key.pem")
+    names = ["-subj", "/CN=localhost", "-addext", f"subjectAltName=IP:{HOST}"]
+    command = ["openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-keyout", key, "-out", cert, *names]
+    subprocess.run(command, check=True, capture_output=True)
+    return {"BLIPMQ_TLS_CERTIFICATES": cert, "BLIPMQ_TLS_KEYS": key}
+
+
 def measure(options: argparse.Namespace) -> dict[str, Row]:
     rows: dict[str, Row] = {}
     ports: dict[Path | str, int] = {}
     with ExitStack() as stack:
+        tls = tls_settings(stack) if options.tls else {}
         for name in options.rows:
             print("warming up", name, file=sys.stderr)
             checkout = options.other.resolve() if name.endswith(OTHER) else ROOT
@@ -118,8 +134,8 @@ def measure(options: argparse.Namespace) -> dict[str, Row]:
             if name.startswith(ON_NATS):
                 port = ports["nats"] = ports.get("nats") or Server(stack, JETSTREAM).port
             elif name.startswith("remote"):
-                port = ports[checkout] = ports.get(checkout) or Server(stack, checkout / "blipmq").port
-            rows[name] = Row(stack, name, checkout, port, options.warm_up)
+                port = ports[checkout] = ports.get(checkout) or Server(stack, checkout / "blipmq", **tls).port
+            rows[name] = Row(stack, name, checkout, port, options.warm_up, tls.get("BLIPMQ_TLS_CERTIFICATES", ""))
         for name in options.rows * options.rounds:
             rows[name].take_turn(options.seconds)
     return rows
@@ -149,6 +165,7 @@ def main() -> None:
         "--warm-up", type=float, default=6, help=f"seconds for each row, times {REMOTE_WARM_UP_FACTOR} with a server"
     )
     parser.add_argument("--other", type=Path, help=f"another built checkout, for rows such as bus{OTHER}")
+    parser.add_argument("--tls", action="store_true", help="for BlipMQ's remote rows only; requires openssl")
     options = parser.parse_args()
     known = ROWS + [row + OTHER for row in COMPARISONS if options.other]
     if unknown := [row for row in options.rows if row not in known]:
