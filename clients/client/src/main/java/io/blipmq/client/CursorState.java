@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.Delivery;
 import io.blipmq.api.internal.Patterns;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,9 @@ final class CursorState {
   /** The number of revoked offsets to remember for late acknowledgements. */
   private static final int MAX_REVOKED = 4_096;
 
+  /** Never changes. Shared, because a subscriber of a pattern has a cursor for each topic. */
+  private static final OffsetSet NONE = new OffsetSet();
+
   private final int cursor;
   private final String topic;
   private final int partition;
@@ -20,10 +24,10 @@ final class CursorState {
   private final OffsetSet offsets = new OffsetSet();
 
   /** Offsets that the broker revoked, but that may still be acknowledged. Same lock. */
-  private OffsetSet revoked = new OffsetSet();
+  private OffsetSet revoked = NONE;
 
   /** The attempt numbers of unsettled redeliveries. Same lock. */
-  private final Map<Long, Integer> attempts = new HashMap<>(0);
+  private Map<Long, Integer> attempts = Collections.emptyMap();
 
   /** Revoked offsets whose acknowledgement may cross a redelivery; null if none. Same lock. */
   private @Nullable OffsetSet crossing;
@@ -93,6 +97,7 @@ final class CursorState {
       names.put(offset, name);
     }
     if (attempt > 1) {
+      attempts = attempts.isEmpty() ? new HashMap<>() : attempts;
       attempts.put(offset, attempt);
     }
     highestDelivered = Math.max(highestDelivered, offset);
@@ -133,7 +138,7 @@ final class CursorState {
     if (!remove(offset)) {
       return false;
     }
-    if (revoked.size() == MAX_REVOKED) {
+    if (revoked.size() == 0 || revoked.size() == MAX_REVOKED) {
       revoked = new OffsetSet();
     }
     revoked.add(offset);

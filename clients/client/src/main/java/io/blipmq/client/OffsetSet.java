@@ -11,7 +11,7 @@ final class OffsetSet {
   private static final long FREE = -1;
   private static final int FIRST_SLOTS = 4;
 
-  /** Shared by the empty sets, because a subscriber of a pattern has two for each topic. */
+  /** Shared by the empty sets, because a subscriber of a pattern has one for each topic. */
   private static final long[] NO_SLOTS = filled(2);
 
   private long[] slots = NO_SLOTS;
