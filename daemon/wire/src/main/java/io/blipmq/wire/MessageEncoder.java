@@ -12,8 +12,9 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import java.nio.charset.StandardCharsets;
 
-/** Encodes one message of a PUBLISH or DELIVER batch, without allocating. Stateless. */
+/** Encodes one message of a PUBLISH or DELIVER batch. Stateless. */
 public final class MessageEncoder {
   /** Stands for an age that is not sent. */
   public static final long NO_AGE = -1;
@@ -68,9 +69,11 @@ public final class MessageEncoder {
     message.readPayload(out::writeBytes);
   }
 
-  /** Gives a name to the message that was just written at an index, and to those after it. */
+  /** Gives a valid topic name to the message that was just written at an index, and to those after it. */
   static void name(ByteBuf out, int messageIndex, String name) {
-    Fields.writeText(out, name);
+    // Netty would write a long name byte by byte.
+    byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
+    out.writeShort(utf8.length).writeBytes(utf8);
     out.setByte(messageIndex, out.getByte(messageIndex) | MessageDescriptor.NAME);
   }
 
