@@ -300,14 +300,19 @@ final class Attachment {
       holdForRead();
     }
     if (resumption == null) {
-      inbox.add(deliveries);
+      inbox.buffer(deliveries);
     } else if (resumption.delivered(deliveries)) {
       flush();
     }
+    return true;
+  }
+
+  /** Wakes the receivers for the deliveries so far. */
+  void signal() {
+    inbox.signal();
     if (!heldForRead) {
       renewSpentCredit();
     }
-    return true;
   }
 
   /** Handles a notice; returns false if the broker must not have sent it. */

@@ -11,7 +11,6 @@ import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.internal.UncaughtExceptions;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
-import io.blipmq.wire.DeliverDecoder;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.Tags;
 import io.netty.channel.Channel;
@@ -609,7 +608,7 @@ final class ClientSession implements ConnectionListener {
   }
 
   @Override
-  public DeliverDecoder.Visitor deliveries() {
+  public ConsumerRegistry deliveries() {
     return consumers;
   }
 

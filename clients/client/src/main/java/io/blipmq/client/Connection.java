@@ -122,19 +122,22 @@ final class Connection extends ChannelInboundHandlerAdapter {
         out.release();
       }
     }
-    write(out);
+    heartbeat.sent(out.readableBytes());
+    var ignored = channel.write(out, channel.voidPromise());
   }
 
-  /** Writes complete frames, and takes ownership of the buffer. */
-  void write(ByteBuf frames) {
-    heartbeat.sent(frames.readableBytes());
-    var ignored = channel.write(frames, channel.voidPromise());
-  }
-
-  /** Writes complete frames, and runs a task when the write has succeeded or failed. */
+  /** Writes and releases complete frames, and runs a task when that has succeeded or failed. */
   void write(ByteBuf frames, Runnable gone) {
     heartbeat.sent(frames.readableBytes());
-    channel.write(frames).addListener(done -> gone.run());
+    channel
+        .write(frames)
+        .addListener(done -> {
+          gone.run();
+          if (!done.isSuccess() && channel.isActive()) {
+            // Later frames must not overtake the lost ones.
+            channel.pipeline().fireExceptionCaught(done.cause());
+          }
+        });
   }
 
   /** Flushes the socket. During a read, defers that until all received frames are handled. */
@@ -202,6 +205,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     } finally {
       bytes.release();
     }
+    listener.deliveries().signal();
   }
 
   private ConnectFailure whyUnreadable(MalformedFrameException reason, ByteBuf bytes) {
@@ -224,6 +228,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
       return whyClosed == null;
     }
     ServerFrame frame = ServerFrameDecoder.decode(type, payload);
+    if (!(frame instanceof ServerFrame.Cursor || frame instanceof ServerFrame.Bookmark)) {
+      listener.deliveries().signal();
+    }
     switch (frame) {
       case ServerFrame.Confirm confirm -> listener.confirmed(id, confirm.runs());
       case ServerFrame.Nack nack -> refused(id, nack);

@@ -1,7 +1,6 @@
 package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.wire.DeliverDecoder;
 import io.blipmq.wire.ServerFrame;
 import java.util.List;
 
@@ -22,7 +21,7 @@ interface ConnectionListener extends FailureListener {
   void notLeader(String leader);
 
   /** Returns the visitor for the deliveries of DELIVER frames. */
-  DeliverDecoder.Visitor deliveries();
+  ConsumerRegistry deliveries();
 
   /** A CURSOR, REVOKED, CANCELED, CLOSED or GOODBYE frame has arrived. */
   void received(ServerFrame frame);

@@ -35,6 +35,9 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
 
   private record Preparation(Runnable task, Executor loop) {}
 
+  /** The consumer whose receivers have yet to hear of its latest deliveries. */
+  private @Nullable Attachment unsignaled;
+
   // The DELIVER frame that is being read.
   private @Nullable Attachment receiver;
   private @Nullable CursorState cursorState;
@@ -87,6 +90,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
   }
 
   void lost(BlipException reason) {
+    unsignaled = null;
     connection = null;
     byNumber.clear();
     List.copyOf(wanted).stream()
@@ -98,6 +102,15 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
   /** Runs a task once the frames that have already arrived are handled. */
   void afterRead(Runnable task) {
     afterRead.add(task);
+  }
+
+  /** Ends a run of DELIVER frames for one consumer, which wakes its receivers only once. */
+  void signal() {
+    Attachment due = unsignaled;
+    unsignaled = null;
+    if (due != null) {
+      due.signal();
+    }
   }
 
   void readComplete() {
@@ -164,6 +177,10 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
   @Override
   public void begin(int subscription, int cursor, int count) {
     receiver = byNumber.get(subscription);
+    if (!Objects.equals(receiver, unsignaled)) {
+      signal();
+      unsignaled = receiver;
+    }
     cursorState = receiver == null ? null : receiver.cursorState(cursor);
     batch = new ArrayList<>(count);
     expected = count;

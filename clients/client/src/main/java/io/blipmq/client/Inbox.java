@@ -309,13 +309,7 @@ final class Inbox extends ReceiveQueue {
     }
   }
 
-  /** Adds the deliveries of one frame. Event loop. */
-  void add(List<Delivery> batch) {
-    buffer(batch);
-    signal();
-  }
-
-  /** Like {@link #add}, but tells no receiver until {@link #signal}. */
+  /** Adds deliveries, but tells no receiver until {@link #signal}. Event loop. */
   void buffer(List<Delivery> batch) {
     lock.lock();
     try {
@@ -426,6 +420,22 @@ final class Inbox extends ReceiveQueue {
     resumeAt = Math.max(resumeAt, delivery.offset() + 1);
     offered(delivery.size());
     return super.took(delivery);
+  }
+
+  /** Takes a delivery unless that would overtake a future. Unlike a receiver, it never waits. */
+  @Nullable Delivery takeBuffered() {
+    lock.lock();
+    try {
+      if (buffer.isEmpty() || waitingFutures() > 0) {
+        return null;
+      }
+      receives(Style.WAITS);
+      return poll(1, false);
+    } finally {
+      passOn();
+      lock.unlock();
+      serve();
+    }
   }
 
   @Override

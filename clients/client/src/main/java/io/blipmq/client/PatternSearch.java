@@ -31,19 +31,22 @@ final class PatternSearch implements ReplyHandler {
     this.lanes = lanes;
   }
 
-  /** Notes a frame that has been written; the caller flushes. */
-  void sent(PublishFrame frame) {
+  /** Notes a frame that is being sent; returns whether to {@link #ask} about its topic. */
+  boolean sent(PublishFrame frame) {
     if (asking || frame.topic().equals(lastTopic) || frame.lane().mixesNames()) {
-      return;
+      return false;
     }
     lastTopic = frame.topic();
-    if (++changes >= pause) {
-      changes = 0;
-      asking = true;
-      connection.ask(
-          new ClientFrame.Call(PatternCall.OPERATION, Tags.NONE.with(PatternCall.TOPIC, lastTopic)),
-          this);
-    }
+    return ++changes >= pause;
+  }
+
+  /** Asks about the last frame's topic; the caller flushes. */
+  void ask() {
+    changes = 0;
+    asking = true;
+    connection.ask(
+        new ClientFrame.Call(PatternCall.OPERATION, Tags.NONE.with(PatternCall.TOPIC, lastTopic)),
+        this);
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.blipmq.wire.PublishHeader;
 import io.blipmq.wire.ServerFrame;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -29,12 +30,15 @@ final class PublishFrame {
 
   private static final int INITIAL_SPARE_BYTES = 256;
 
+  /** Up to this size, copying a frame from the heap costs less than a pooled buffer of its own. */
+  private static final int MAX_HEAP_BYTES = 4_096;
+
   private final PublishLane lane;
   private final String topic;
   private final Kind kind;
   private final long begunNanos;
   private final ByteBuf bytes;
-  private final List<PublishWaiter> waiters = new ArrayList<>();
+  private final List<PublishWaiter> waiters = new ArrayList<>(1);
   private final List<RequestLifetime> requests = new ArrayList<>();
 
   /** The topic of each message; null while all have that of the frame. */
@@ -66,7 +70,9 @@ final class PublishFrame {
     this.lane = lane;
     this.kind = kind;
     begunNanos = nowNanos;
-    bytes = ByteBufAllocator.DEFAULT.directBuffer(expectedBytes + INITIAL_SPARE_BYTES);
+    int room = expectedBytes + INITIAL_SPARE_BYTES;
+    bytes =
+        room > MAX_HEAP_BYTES ? ByteBufAllocator.DEFAULT.directBuffer(room) : Unpooled.buffer(room);
     writeHeader(0, 0, 0);
   }
 
@@ -74,7 +80,8 @@ final class PublishFrame {
   boolean accepts(String name, Kind theirs, long maxBytes, long nowNanos, ServerLimits limits) {
     long nameBytes = name.equals(topicOf(count - 1)) ? 0 : 2 + 3L * name.length();
     return !kind.unit()
-        && kind.equals(theirs)
+        && kind.qos() == theirs.qos()
+        && kind.terms().equals(theirs.terms())
         && (nameBytes == 0 || lane.mixesNames())
         && size() + nameBytes + maxBytes <= limits.frameBytes()
         && Math.abs(nowNanos - begunNanos) <= kind.terms().deadlineNanos() / DEADLINE_PARTS;
@@ -223,8 +230,9 @@ final class PublishFrame {
   /** Confirms the messages of a QoS 0 frame that was handed to the connection. Event loop. */
   void handedOver() {
     int each = kind.unit() ? count : 1;
+    var confirmation = new Confirmation(0, Confirmation.UNKNOWN_OFFSET, each, Durability.MEMORY);
     for (PublishWaiter waiter : waiters) {
-      waiter.accepted(new Confirmation(0, Confirmation.UNKNOWN_OFFSET, each, Durability.MEMORY));
+      waiter.accepted(confirmation);
     }
   }
 

@@ -3,6 +3,8 @@ package io.blipmq.client;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.wire.ServerFrame;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * resent.
  */
 final class PublishWindow {
+  private static final int MAX_GATHERED_BYTES = 32 << 10;
+
   private final EventLoop loop;
   private final Timing timing;
   private final ClientConfig config;
@@ -36,6 +40,11 @@ final class PublishWindow {
   private @Nullable Runnable cancelTimer;
   private long timerNanos;
   private @Nullable Runnable afterAnswer;
+
+  /** The small frames since the last flush, which make one write, and the quota that it frees. */
+  private @Nullable ByteBuf gathered;
+
+  private long gatheredQuota;
 
   PublishWindow(
       EventLoop loop, Timing timing, ClientConfig config, SendQuota quota, PublishLanes lanes) {
@@ -80,6 +89,7 @@ final class PublishWindow {
 
   /** Stops sending. Unconfirmed frames wait for the next connection. */
   void disconnected() {
+    writeGathered();
     connection = null;
     search = null;
     bytesInFlight = 0;
@@ -105,6 +115,7 @@ final class PublishWindow {
   }
 
   void flush(boolean wrote) {
+    writeGathered();
     if (wrote && connection != null) {
       connection.flush();
     }
@@ -124,8 +135,9 @@ final class PublishWindow {
         break;
       }
       write(to, frame);
-      if (search != null) {
-        search.sent(frame);
+      if (search != null && search.sent(frame)) {
+        writeGathered();
+        search.ask();
       }
       wrote = true;
     }
@@ -141,7 +153,7 @@ final class PublishWindow {
     if (!frame.isAnswered()) {
       frame.number(0, 0);
       frame.age(timing);
-      to.write(frame.bytes(), () -> quota.give(frame.quotaBytes()));
+      write(to, frame.bytes(), frame.quotaBytes());
       frame.handedOver();
       return;
     }
@@ -155,7 +167,34 @@ final class PublishWindow {
     frame.age(timing);
     frame.lane().countInFlight(1);
     bytesInFlight += frame.size();
-    to.write(frame.bytes().retainedDuplicate());
+    write(to, frame.bytes().retainedDuplicate(), 0);
+  }
+
+  private void write(Connection to, ByteBuf frame, long quotaBytes) {
+    if (frame.isDirect()) {
+      writeGathered();
+      to.write(frame, () -> quota.give(quotaBytes));
+      return;
+    }
+    gatheredQuota += quotaBytes;
+    if (gathered == null) {
+      gathered = ByteBufAllocator.DEFAULT.directBuffer(frame.readableBytes());
+    }
+    gathered.writeBytes(frame.array(), frame.arrayOffset(), frame.readableBytes());
+    frame.release();
+    if (gathered.readableBytes() >= MAX_GATHERED_BYTES) {
+      writeGathered();
+    }
+  }
+
+  private void writeGathered() {
+    ByteBuf frames = gathered;
+    long quotaBytes = gatheredQuota;
+    gathered = null;
+    gatheredQuota = 0;
+    if (frames != null && connection != null) {
+      connection.write(frames, () -> quota.give(quotaBytes));
+    }
   }
 
   /** Handles CONFIRM. Frames are confirmed in any order; unknown numbers are stale and ignored. */

@@ -144,6 +144,15 @@ final class RemoteConsumer implements StandardConsumer, WorkTracker<Delivery> {
   }
 
   @Override
+  public @Nullable Delivery takeSoon() {
+    Delivery taken = inbox.takeBuffered();
+    if (taken != null && taken.message().qos() == QoS.AT_MOST_ONCE) {
+      unacked.taken(1);
+    }
+    return taken;
+  }
+
+  @Override
   public CompletableFuture<Void> settle(Settlement settlement) {
     return settle(settlement, "");
   }
@@ -331,10 +340,13 @@ final class RemoteConsumer implements StandardConsumer, WorkTracker<Delivery> {
 
   private void acknowledge(Collection<Delivery> deliveries) {
     inbox.acknowledged(deliveries);
+    if (Inbox.countAtMostOnce(deliveries) == deliveries.size()) {
+      return;
+    }
     if (resumption != null) {
       resumption.acknowledge(deliveries);
     }
-    if (attachment.carried().isKept() && !deliveries.isEmpty()) {
+    if (attachment.carried().isKept()) {
       // Only an acknowledgement with an answer can be repeated on the next connection.
       var ignored = settle(new Settlement.Accept(List.copyOf(deliveries)));
     } else {

@@ -26,10 +26,7 @@ final class RemoteTopic
   private final ClientSession clientSession;
   private final String name;
   private final PublishLane lane;
-  private final PublishFrame.Kind atMostOnce;
-  private final PublishFrame.Kind atLeastOnce;
-  private final PublishFrame.Kind tryAtMostOnce;
-  private final PublishFrame.Kind tryAtLeastOnce;
+  private final PublishTerms terms;
   private final java.util.function.Consumer<BlipException> warn;
 
   RemoteTopic(
@@ -38,12 +35,7 @@ final class RemoteTopic
     this.clientSession = clientSession;
     this.name = name;
     lane = clientSession.publisher().lane(name);
-    PublishTerms terms = PublishTerms.of(options);
-    atMostOnce = new PublishFrame.Kind(terms, QoS.AT_MOST_ONCE, false);
-    atLeastOnce = new PublishFrame.Kind(terms, QoS.AT_LEAST_ONCE, false);
-    PublishTerms now = terms.withoutWaiting();
-    tryAtMostOnce = new PublishFrame.Kind(now, QoS.AT_MOST_ONCE, false);
-    tryAtLeastOnce = new PublishFrame.Kind(now, QoS.AT_LEAST_ONCE, false);
+    terms = PublishTerms.of(options);
   }
 
   @Override
@@ -53,44 +45,23 @@ final class RemoteTopic
 
   @Override
   public CompletableFuture<Confirmation> publishAsync(Message message) {
-    return publishOne(message, new PublishWaiter.Confirmed(warn));
+    return publishOne(message, terms, new PublishWaiter.Confirmed(warn));
   }
 
-  private CompletableFuture<Confirmation> publishOne(
-      Message message, PublishWaiter.Confirmed confirmed) {
-    clientSession
-        .publisher()
-        .publish(
-            lane,
-            name,
-            List.of(message.forPublishing()),
-            kind(message, atLeastOnce, atMostOnce),
-            confirmed);
-    return confirmed;
+  private <W extends PublishWaiter> W publishOne(Message message, PublishTerms how, W waiter) {
+    var kind = new PublishFrame.Kind(how, message.qos(), false);
+    clientSession.publisher().publish(lane, name, List.of(message.forPublishing()), kind, waiter);
+    return waiter;
   }
 
   @Override
   public CompletableFuture<PublishResult> tryPublishAsync(Message message) {
-    var tried = new PublishWaiter.Tried();
-    clientSession
-        .publisher()
-        .publish(
-            lane,
-            name,
-            List.of(message.forPublishing()),
-            kind(message, tryAtLeastOnce, tryAtMostOnce),
-            tried);
-    return tried;
-  }
-
-  private static PublishFrame.Kind kind(
-      Message message, PublishFrame.Kind atLeastOnce, PublishFrame.Kind atMostOnce) {
-    return message.qos() == QoS.AT_LEAST_ONCE ? atLeastOnce : atMostOnce;
+    return publishOne(message, terms.withoutWaiting(), new PublishWaiter.Tried());
   }
 
   @Override
   public Confirmation publish(Message message) throws InterruptedException {
-    return await(() -> publishOne(message, new PublishWaiter.Confirmed()));
+    return await(() -> publishOne(message, terms, new PublishWaiter.Confirmed()));
   }
 
   @Override
@@ -119,27 +90,26 @@ final class RemoteTopic
   public CompletableFuture<Confirmation> publishBatch(List<Message> messages) {
     return publishUnit(
         messages.stream().map(Message::forPublishing).toList(),
-        atLeastOnce.terms(),
+        terms,
         new PublishWaiter.Confirmed(warn));
   }
 
   @Override
   public CompletableFuture<?> offer(List<Message> messages) {
-    return publishUnit(messages, tryAtLeastOnce.terms(), new PublishWaiter.Confirmed());
+    return publishUnit(messages, terms.withoutWaiting(), new PublishWaiter.Confirmed());
   }
 
   @Override
   public CompletableFuture<Confirmation> publishNumbered(
       Message message, long producer, long sequence) {
-    var kind =
-        new PublishFrame.Kind(atLeastOnce.terms(), QoS.AT_LEAST_ONCE, false, producer, sequence);
+    var kind = new PublishFrame.Kind(terms, QoS.AT_LEAST_ONCE, false, producer, sequence);
     var confirmed = new PublishWaiter.Confirmed();
     clientSession.publisher().publish(lane, name, List.of(message), kind, confirmed);
     return confirmed;
   }
 
   private CompletableFuture<Confirmation> publishUnit(
-      List<Message> messages, PublishTerms terms, PublishWaiter.Confirmed confirmed) {
+      List<Message> messages, PublishTerms how, PublishWaiter.Confirmed confirmed) {
     List<Message> unit = List.copyOf(messages);
     if (unit.isEmpty()) {
       throw new BlipException.InvalidRequest("the batch is empty; publish at least one message");
@@ -153,7 +123,7 @@ final class RemoteTopic
     }
     clientSession
         .publisher()
-        .publish(lane, name, unit, new PublishFrame.Kind(terms, qos, true), confirmed);
+        .publish(lane, name, unit, new PublishFrame.Kind(how, qos, true), confirmed);
     return confirmed;
   }
 

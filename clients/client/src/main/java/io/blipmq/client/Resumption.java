@@ -128,7 +128,7 @@ final class Resumption {
     everAttached = true;
   }
 
-  /** Passes the deliveries of one frame to the inbox; returns whether it left some out. */
+  /** Buffers the deliveries of one frame in the inbox; returns whether it left some out. */
   boolean delivered(List<Delivery> deliveries) {
     List<Delivery> fresh;
     List<Delivery> finished = new ArrayList<>(0);
@@ -146,7 +146,6 @@ final class Resumption {
       unacked.acknowledge(finished);
       unacked.taken(Inbox.countAtMostOnce(finished));
     }
-    inbox.signal();
     return fresh.size() < deliveries.size();
   }
 
@@ -194,7 +193,7 @@ final class Resumption {
       }
       case ServerFrame.Retained value -> {
         retained.saw(value.topic(), value.message(), true);
-        inbox.add(
+        inbox.buffer(
             List.of(
                 new Delivery(
                     value.topic(),
@@ -203,6 +202,7 @@ final class Resumption {
                     0,
                     value.message(),
                     consumer)));
+        inbox.signal();
       }
     }
   }

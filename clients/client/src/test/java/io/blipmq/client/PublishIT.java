@@ -186,6 +186,27 @@ final class PublishIT {
   }
 
   @Test
+  void smallAndLargeFramesKeepTheirOrderAndFreeTheBuffer() {
+    try (ScriptedPeer peer = ScriptedPeer.open()) {
+      var connected = peer.connect(peer.options().withBufferBytes(65_536), ClientConfig.defaults());
+      try (BlipMQ client = connected.client()) {
+        List<String> published = new ArrayList<>();
+        for (int i = 0; i < 1_000; i++) {
+          String text = i + "x".repeat(i % 10 == 9 ? 5_000 : 200);
+          published.add(text);
+          // The deadlines differ, so each message has its own frame.
+          var options = PublishOptions.defaults().withDeadline(Duration.ofSeconds(30 + i % 2));
+          Message message = Message.builder(text).qos(QoS.AT_MOST_ONCE).build();
+          var _ = client.topic("t", options).publishAsync(message);
+        }
+        assertThat(
+                connected.peer().expectMessages(1_000).stream().map(one -> one.texts().getFirst()))
+            .containsExactlyElementsOf(published);
+      }
+    }
+  }
+
+  @Test
   void sendsWhatIsUnconfirmedAgainUnchangedAndInOrder() {
     try (ScriptedPeer peer = ScriptedPeer.open()) {
       var connected = peer.connect();

@@ -81,6 +81,16 @@ final class SubscribeIT {
   }
 
   @Test
+  void aWaitingReceiverGetsADeliveryThatArrivesTogetherWithTheEnd() {
+    Consumer consumer = subscribe("t", group(10));
+    CompletableFuture<Delivery> waiting = consumer.receiveAsync();
+    var frames = PeerConnection.deliveries(7, 0, Message.of("last"));
+    ServerFrameEncoder.encode(frames, 0, new ServerFrame.Closed(7, 404, "topic t was deleted"));
+    peer.write(frames);
+    assertThat(waiting.join().text()).isEqualTo("last");
+  }
+
+  @Test
   void gathersAcknowledgementsIntoRangesAndGivesCreditBackInHalves() throws InterruptedException {
     Consumer consumer = subscribe("t", group(4));
     peer.deliver(7, 0, "a", "b", "c", "d");

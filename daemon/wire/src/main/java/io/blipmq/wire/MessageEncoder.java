@@ -69,7 +69,10 @@ public final class MessageEncoder {
     message.readPayload(out::writeBytes);
   }
 
-  /** Gives a valid topic name to the message that was just written at an index, and to those after it. */
+  /**
+   * Gives a valid topic name to the message that was just written at an index, and to those after
+   * it.
+   */
   static void name(ByteBuf out, int messageIndex, String name) {
     // Netty would write a long name byte by byte.
     byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
