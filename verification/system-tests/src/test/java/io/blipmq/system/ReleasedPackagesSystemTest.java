@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs the last release's package tests, with the released packages and with today's. The second
- * run leaves out the files that are still today's tests, which {@link PackagesSystemTest} runs.
+ * run leaves out the tests that are still today's, which {@link PackagesSystemTest} runs.
  */
 final class ReleasedPackagesSystemTest extends PackageSuites {
   private static final Path RECORDING = LastRelease.RECORDING.resolve("packages.zip");
@@ -54,7 +54,7 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
       String patient = Files.readString(manual).replace("\"TIMEOUT\": 1.5", "\"TIMEOUT\": 60");
       Files.writeString(manual, patient);
     } else if (version == Version.CURRENT) {
-      deleteUnchangedTests("python/tests");
+      leaveOutUnchangedTests("python/tests");
     }
     boolean remains = version == Version.RELEASED || !suite.modulesIn(clients).isEmpty();
     assertOnlyListedTestsFail(version + " " + suite, remains ? () -> run(suite) : () -> {});
@@ -72,29 +72,37 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
       Files.createSymbolicLink(file, CLIENTS.resolve("node").resolve(name));
     }
     if (version == Version.CURRENT) {
-      deleteUnchangedTests("node/test");
+      leaveOutUnchangedTests("node/test");
     }
     assertOnlyListedTestsFail(version + " NODE", this::runNodeTests);
   }
 
-  /** Deletes the copied tests that equal today's, unless a file that supports them has changed. */
-  private void deleteUnchangedTests(String tests) throws IOException {
-    List<Path> unchanged = new ArrayList<>();
+  /** Leaves out the copied tests that equal today's, unless a file that supports them differs. */
+  private void leaveOutUnchangedTests(String tests) throws IOException {
+    List<Path> testFiles = new ArrayList<>();
     try (Stream<Path> files = Files.list(clients.resolve(tests))) {
       for (Path file : files.toList()) {
-        Path today = CLIENTS.resolve(clients.relativize(file));
-        boolean same = Files.exists(today) && Files.mismatch(file, today) < 0;
-        boolean isTest = TEST_FILE.matcher(file.getFileName().toString()).matches();
-        if (same && isTest) {
-          unchanged.add(file);
-        } else if (!same && !isTest) {
+        if (TEST_FILE.matcher(file.getFileName().toString()).matches()) {
+          testFiles.add(file);
+        } else if (!Files.readString(file).equals(todaysText(file))) {
           return;
         }
       }
     }
-    for (Path file : unchanged) {
-      Files.delete(file);
+    for (Path file : testFiles) {
+      String released = Files.readString(file);
+      String today = todaysText(file);
+      if (released.equals(today)) {
+        Files.delete(file);
+      } else {
+        Files.writeString(file, RepeatedTests.switchOff(released, today));
+      }
     }
+  }
+
+  private String todaysText(Path copy) throws IOException {
+    Path today = CLIENTS.resolve(clients.relativize(copy));
+    return Files.exists(today) ? Files.readString(today) : "";
   }
 
   private void assertOnlyListedTestsFail(String name, Executable tests) throws Throwable {
