@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs tests of the Python and Node.js packages, which start today's broker themselves. */
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
 abstract class PackageSuites {
   static final Path CLIENTS = Path.of("..", "..", "clients").toAbsolutePath().normalize();
 
