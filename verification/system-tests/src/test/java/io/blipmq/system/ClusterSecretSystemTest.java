@@ -20,7 +20,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.regex.MatchResult;
@@ -141,8 +140,11 @@ final class ClusterSecretSystemTest {
     }
   }
 
-  /** Publishes through every node without a break, and notes what is confirmed. */
+  /** Keeps publishing through every node, and notes what is confirmed. */
   private static final class Load implements AutoCloseable {
+    /** A faster load would take the processor from the node that starts. */
+    private static final Duration PAUSE = Duration.ofMillis(150);
+
     final Set<String> confirmed = ConcurrentHashMap.newKeySet();
     private final Set<String> serving = ConcurrentHashMap.newKeySet();
     private final RunningCluster cluster;
@@ -174,7 +176,7 @@ final class ClusterSecretSystemTest {
             confirmed.add(order);
             serving.add(node);
           }
-          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(status == 200 ? 10 : 100));
+          LockSupport.parkNanos(PAUSE.toNanos());
         }
       }
     }

@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 
 /** Real brokers that are the nodes n1, n2, … of a cluster, on ports that are free. One thread. */
 final class RunningCluster implements AutoCloseable {
@@ -63,8 +64,7 @@ final class RunningCluster implements AutoCloseable {
   RunningCluster start() {
     nodes.values().forEach(Daemon::launch);
     nodes.values().forEach(Daemon::awaitStart);
-    await("all have joined")
-        .atMost(LONG)
+    poll("all have joined")
         .until(() -> metrics(leader()).contains("blipmq_cluster_nodes " + nodes.size() + "\n"));
     nodes.keySet().forEach(this::awaitReady);
     return this;
@@ -86,13 +86,12 @@ final class RunningCluster implements AutoCloseable {
 
   /** Waits until that node is up to date. */
   void awaitReady(String name) {
-    await(name + " is ready").atMost(LONG).until(() -> status(name, "/readyz") == 200);
+    poll(name + " is ready").until(() -> status(name, "/readyz") == 200);
   }
 
   /** Waits until one leads; its name. */
   String leader() {
-    return await("a leader")
-        .atMost(LONG)
+    return poll("a leader")
         .until(
             () ->
                 names().stream()
@@ -169,9 +168,13 @@ final class RunningCluster implements AutoCloseable {
     long failures = failedMoves(from);
     HttpResponse<String> reply = send(from, "POST", "/api/v1/cluster/leader", body);
     assertThat(reply.statusCode()).as(reply.body()).isEqualTo(202);
-    await("the lead moves from " + from)
-        .atMost(LONG)
+    poll("the lead moves from " + from)
         .until(() -> wanted.test(leader()) || failedMoves(from) > failures);
+  }
+
+  /** Each look costs the test and the nodes several requests, so the looks are 100 ms apart. */
+  private static ConditionFactory poll(String what) {
+    return await(what).atMost(LONG).pollDelay(Duration.ofMillis(20)).pollInterval(Duration.ofMillis(100));
   }
 
   private long failedMoves(String name) {
