@@ -125,6 +125,7 @@ final class PackagesSystemTest extends PackageSuites {
   }
 
   @Test
+  @Tag("slow")
   void node() throws Exception {
     runNodeTests();
   }
