@@ -7,7 +7,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -17,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -39,7 +37,7 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     CURRENT
   }
 
-  @ParameterizedTest
+  @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("releasedSuites")
   @Tag("slow")
   void releasedPythonTestsPass(Version version, Suite suite) throws Throwable {
@@ -60,8 +58,8 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     assertOnlyListedTestsFail(version + " " + suite, remains ? () -> run(suite) : () -> {});
   }
 
-  @ParameterizedTest
-  @EnumSource
+  @ParameterizedTest(allowZeroInvocations = true)
+  @MethodSource("nodeVersions")
   @Tag("slow")
   void releasedNodeTestsPass(Version version) throws Throwable {
     unpack("node", version);
@@ -159,16 +157,20 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
   static List<Arguments> releasedSuites() {
     // Restarts of PostgreSQL are slow, so only today's tests have them.
     return EnumSet.complementOf(EnumSet.of(Suite.DATABASE)).stream()
-        .flatMap(suite -> Stream.of(Version.values()).map(version -> Arguments.of(version, suite)))
-        .filter(ReleasedPackagesSystemTest::isSelected)
+        .flatMap(suite -> versionsOf(suite.name()).stream().map(it -> Arguments.of(it, suite)))
         .toList();
   }
 
-  /** The property selects Python suites by a regular expression, as in {@code CURRENT.*DJANGO}. */
-  private static boolean isSelected(Arguments run) {
-    return Pattern.compile(System.getProperty("blipmq.released", ""))
-        .matcher(Arrays.toString(run.get()))
-        .find();
+  static List<Version> nodeVersions() {
+    return versionsOf("NODE");
+  }
+
+  /** The property selects suites by a regular expression, as in {@code CURRENT.*DJANGO}. */
+  private static List<Version> versionsOf(String suite) {
+    Pattern selected = Pattern.compile(System.getProperty("blipmq.released", ""));
+    return Stream.of(Version.values())
+        .filter(version -> selected.matcher(version + " " + suite).find())
+        .toList();
   }
 
   /**

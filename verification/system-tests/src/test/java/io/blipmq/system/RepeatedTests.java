@@ -44,7 +44,9 @@ final class RepeatedTests {
   private static String switchedOff(MatchResult test) {
     boolean isPython = test.group("python") != null;
     int at = test.start(isPython ? "python" : "javascript") - test.start();
-    return new StringBuilder(test.group()).insert(at, isPython ? "repeated_" : "false && ").toString();
+    return new StringBuilder(test.group())
+        .insert(at, isPython ? "repeated_" : "false && ")
+        .toString();
   }
 
   /** Returns the paragraphs outside of tests and imports. */

@@ -174,7 +174,10 @@ final class RunningCluster implements AutoCloseable {
 
   /** Each look costs the test and the nodes several requests, so the looks are 100 ms apart. */
   private static ConditionFactory poll(String what) {
-    return await(what).atMost(LONG).pollDelay(Duration.ofMillis(20)).pollInterval(Duration.ofMillis(100));
+    return await(what)
+        .atMost(LONG)
+        .pollDelay(Duration.ofMillis(20))
+        .pollInterval(Duration.ofMillis(100));
   }
 
   private long failedMoves(String name) {
