@@ -33,7 +33,7 @@ libraries=$(class_path test-compile)
 checks=$(class_path --non-recursive -Perror-prone -DincludeScope=runtime)
 
 # The examples are compact source files, which cannot have a package.
-plugin='-Xplugin:ErrorProne -Xep:DefaultPackage:OFF -XepOpt:NullAway:AnnotatedPackages=io.blipmq'
+plugin='-Xplugin:ErrorProne -Xep:DefaultPackage:OFF -XepOpt:NullAway:AnnotatedPackages=io.blipmq,[A-Z][A-Za-z]*'
 for option in JSpecifyMode HandleTestAssertionLibraries CheckOptionalEmptiness; do
   plugin+=" -XepOpt:NullAway:$option=true"
 done
