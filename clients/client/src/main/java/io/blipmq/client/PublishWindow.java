@@ -171,19 +171,30 @@ final class PublishWindow {
   }
 
   private void write(Connection to, ByteBuf frame, long quotaBytes) {
-    if (frame.isDirect()) {
+    if (frame.isDirect() || !gather(frame)) {
       writeGathered();
       to.write(frame, () -> quota.give(quotaBytes));
       return;
     }
     gatheredQuota += quotaBytes;
-    if (gathered == null) {
-      gathered = ByteBufAllocator.DEFAULT.directBuffer(frame.readableBytes());
-    }
-    gathered.writeBytes(frame.array(), frame.arrayOffset(), frame.readableBytes());
     frame.release();
-    if (gathered.readableBytes() >= MAX_GATHERED_BYTES) {
+    if (gathered != null && gathered.readableBytes() >= MAX_GATHERED_BYTES) {
       writeGathered();
+    }
+  }
+
+  /**
+   * Returns false if memory is short. The frame has left its lane, so it must be written anyway.
+   */
+  private boolean gather(ByteBuf frame) {
+    try {
+      if (gathered == null) {
+        gathered = ByteBufAllocator.DEFAULT.directBuffer(frame.readableBytes());
+      }
+      gathered.writeBytes(frame.array(), frame.arrayOffset(), frame.readableBytes());
+      return true;
+    } catch (OutOfMemoryError _) {
+      return false;
     }
   }
 
