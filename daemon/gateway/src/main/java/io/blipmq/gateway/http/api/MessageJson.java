@@ -12,6 +12,7 @@ import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
+import io.blipmq.wire.Wtf8;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -202,7 +203,7 @@ final class MessageJson {
         return memberOfLine(name, json);
       }
       topic = Json.string(name, json);
-      if (topic.codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
+      if (Wtf8.hasLoneSurrogate(topic)) {
         throw new BlipException.InvalidRequest(
             "topic has an unpaired surrogate; use valid Unicode");
       }
