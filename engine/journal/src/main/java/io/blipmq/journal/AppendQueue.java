@@ -246,6 +246,7 @@ final class AppendQueue {
     }
   }
 
+  @SuppressWarnings("WaitNotInLoop") // an early end only shortens the pause
   private synchronized void gather() {
     gathering = !isUrgent() && !closed;
     try {

@@ -57,7 +57,9 @@ final class Admission {
   /** Like {@link #retain}, for several values: all of them without waiting, or none. */
   static boolean tryRetain(
       TopicRules rules, Partition partition, Publication publication, Listeners listeners) {
-    if (partition.appender().publishersWait()) {
+    // Undoing costs a record for each value, so a full topic or journal must not get that far.
+    long cost = publication.memoryBytes();
+    if (!partition.locked(() -> partition.appender().hasRoomFor(publication, cost))) {
       return false;
     }
     List<Message> values = publication.messages();

@@ -255,6 +255,17 @@ class PublishBatcherTest implements PublishBatcher.Owner {
   }
 
   @Test
+  void restoresTheValuesOfABatchThatExceedsTheQuota() {
+    var options = TopicOptions.defaults().withRetention(Retention.ofMessages(4), WhenFull.FAIL);
+    engine.broker.admin().create("p/#", options);
+    retain("p/1=a", "p/2=b", "p/3=c");
+    published = batcher::stop;
+
+    assertThat(outcomes()).containsExactly("0", "waits", "waits");
+    assertThat(values()).containsExactly("p/1=a");
+  }
+
+  @Test
   void retainsNothingAfterTheOwnerHasStopped() {
     engine
         .broker
