@@ -34,6 +34,7 @@ import io.blipmq.core.runtime.Callbacks;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
+import io.blipmq.core.topic.Partition;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -115,6 +116,10 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   /** Set before {@link #prefetcher} first is. */
   private @Nullable AckMarks marks;
+
+  /** The one partition from which a group has prefetched; null if it has not. */
+  @GuardedBy("lock")
+  private @Nullable Partition prefetchedFrom;
 
   /** Null without a group, and once this consumer closes. */
   @GuardedBy("lock")
@@ -380,7 +385,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   protected boolean refresh() {
     if (prefetcher != null && sourceEnd() != null) {
       buffer.removeIf(this::isUnsettled);
-    } else if (prefetcher != null && subscriber == null && !consumer.groupAllowsPrefetch()) {
+    } else if (isPrefetchRecalled()) {
       endPrefetch();
     } else if (consumer.wasRevoked()) {
       Collection<Runnable> outer = Callbacks.deferTo(deferred);
@@ -430,7 +435,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("lock")
   public boolean accept(DeliverySource cursor, long offset, int attempt, QoS qos, Message message) {
     boolean settled = qos == QoS.AT_MOST_ONCE;
-    if (!gaps.isEmpty() || (wanted <= 0 && !mayWait(cursor.brokerTopic(), message, settled))) {
+    if (!gaps.isEmpty() || (wanted <= 0 && !mayWait(cursor, message, settled))) {
       return false;
     }
     wanted--;
@@ -446,6 +451,9 @@ final class EmbeddedConsumer extends ReceiveQueue
       atMostOnceTaken++;
     } else {
       consumer.handedOut(delivery, options.prefetch());
+      if (wanted < 0 && subscriber == null && cursor instanceof Cursor own) {
+        prefetchedFrom = own.partition();
+      }
       if (wanted < 0 && prefetcher == null) {
         marks = marks == null ? new AckMarks(consumer) : marks;
         prefetcher = Thread.currentThread();
@@ -457,20 +465,33 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   /** Returns whether the current poll may prefetch a message. */
   @GuardedBy("lock")
-  private boolean mayWait(@Nullable BrokerTopic topic, Message message, boolean settled) {
+  private boolean mayWait(DeliverySource source, Message message, boolean settled) {
+    BrokerTopic topic = source.brokerTopic();
     boolean allowed =
         subscriber != null
             ? settled || prefetchesAll
-            : !settled && message.keyOrNull() == null && consumer.groupAllowsPrefetch();
+            : !settled
+                && message.keyOrNull() == null
+                && consumer.groupAllowsPrefetch()
+                && source instanceof Cursor own
+                && (buffer.size() == 1 || own.partition().equals(prefetchedFrom));
     return allowed && (topic == null || !topic.expires(message));
+  }
+
+  /** Returns whether the group, or a purge, forbids starting on the next prefetched message. */
+  @GuardedBy("lock")
+  private boolean isPrefetchRecalled() {
+    return prefetchedFrom != null
+        && (!consumer.groupAllowsPrefetch() || buffer.element().offset() < prefetchedFrom.purged());
   }
 
   /** Gives a group's prefetched messages back as if they had never been delivered. */
   @GuardedBy("lock")
   private void endPrefetch() {
-    if (subscriber != null || prefetcher == null) {
+    if (prefetchedFrom == null) {
       return;
     }
+    prefetchedFrom = null;
     prefetcher = null;
     if (handlerPace != null) {
       handlerPace.reset();

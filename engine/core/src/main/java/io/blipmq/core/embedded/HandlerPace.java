@@ -12,6 +12,7 @@ final class HandlerPace {
 
   private final LongSupplier nanos;
   private long beganNanos;
+  private long endedNanos;
   private int taken;
   private boolean quick;
 
@@ -19,8 +20,9 @@ final class HandlerPace {
     this.nanos = nanos;
   }
 
+  /** Returns whether the last window was quick, and has only just ended. */
   boolean isQuick() {
-    return quick;
+    return quick && nanos.getAsLong() - endedNanos < MAX_WINDOW_NANOS;
   }
 
   /** Notes that the handler gets a message. */
@@ -28,7 +30,8 @@ final class HandlerPace {
     if (taken++ == 0) {
       beganNanos = nanos.getAsLong();
     } else if (taken == WINDOW_MESSAGES) {
-      quick = nanos.getAsLong() - beganNanos < MAX_WINDOW_NANOS;
+      endedNanos = nanos.getAsLong();
+      quick = endedNanos - beganNanos < MAX_WINDOW_NANOS;
       taken = 0;
     }
   }

@@ -24,6 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +63,7 @@ final class EmbeddedPrefetchTest {
 
   /** Handles enough messages to show the handler's pace, finishes "a", and hangs on "b". */
   private Listening hangAfterManyCalls(
-      Consumer consumer, Duration each, IntFunction<Message.Builder> message)
+      Consumer consumer, LongFunction<Duration> timeAtOffset, IntFunction<Message.Builder> message)
       throws InterruptedException {
     for (int i = 0; i < HandlerPace.WINDOW_MESSAGES; i++) {
       bus.publish("t", "");
@@ -72,7 +73,7 @@ final class EmbeddedPrefetchTest {
     }
     Listening listening =
         consumer.onMessage(delivery -> {
-          nanos.addAndGet(each.toNanos());
+          nanos.addAndGet(timeAtOffset.apply(delivery.offset()).toNanos());
           if (delivery.offset() > HandlerPace.WINDOW_MESSAGES) {
             seen.add(delivery.text() + delivery.attempt());
             release.join();
@@ -83,7 +84,7 @@ final class EmbeddedPrefetchTest {
   }
 
   private Listening hangAfterQuickCalls(Consumer consumer) throws InterruptedException {
-    return hangAfterManyCalls(consumer, Duration.ZERO, i -> Message.builder(TEXTS.get(i)));
+    return hangAfterManyCalls(consumer, _ -> Duration.ZERO, i -> Message.builder(TEXTS.get(i)));
   }
 
   private List<String> available(Consumer consumer) throws InterruptedException {
@@ -139,14 +140,14 @@ final class EmbeddedPrefetchTest {
   @Test
   void aSlowHandlerOfAGroupLeavesThemUnread() throws Exception {
     hangAfterManyCalls(
-        bus.subscribe("t", "g"), Duration.ofMillis(1), i -> Message.builder(TEXTS.get(i)));
+        bus.subscribe("t", "g"), _ -> Duration.ofMillis(1), i -> Message.builder(TEXTS.get(i)));
     assertThat(inFlight()).isEqualTo(1);
   }
 
   @Test
   void aGroupLeavesThemUnreadIfTheyHaveKeys() throws Exception {
     hangAfterManyCalls(
-        bus.subscribe("t", "g"), Duration.ZERO, i -> Message.builder(TEXTS.get(i)).key("k"));
+        bus.subscribe("t", "g"), _ -> Duration.ZERO, i -> Message.builder(TEXTS.get(i)).key("k"));
     assertThat(inFlight()).isEqualTo(1);
   }
 
@@ -167,6 +168,24 @@ final class EmbeddedPrefetchTest {
     assertThat(seen).isEmpty();
     bus.admin().resume("t", "g");
     assertThat(List.of(seen.take(), seen.take())).containsExactly("c1", "d1");
+  }
+
+  @Test
+  void aPurgeDropsThoseOfAGroup() throws Exception {
+    hangAfterQuickCalls(bus.subscribe("t", "g"));
+    bus.admin().purge("t");
+    bus.publish("t", "e");
+    release.complete(null);
+    assertThat(seen.take()).isEqualTo("e1");
+  }
+
+  @Test
+  void aHandlerThatWasQuickLongAgoLeavesThemUnread() throws Exception {
+    hangAfterManyCalls(
+        bus.subscribe("t", "g"),
+        offset -> Duration.ofSeconds(offset == HandlerPace.WINDOW_MESSAGES - 1 ? 1 : 0),
+        i -> Message.builder(TEXTS.get(i)));
+    assertThat(inFlight()).isEqualTo(1);
   }
 
   @Test
