@@ -444,4 +444,25 @@ final class ConsoleActionsSystemTest extends ConsoleWithTraffic {
     assertThat(depth("reborn")).isEqualTo(130);
     window.see("created again");
   }
+
+  @Test
+  void aTabGoesOnWithTheLoginOfATabThatOvertakesIt() throws Exception {
+    console("settings").see("wal.fsync_policy");
+    browser.clearCookies();
+    String errors =
+        """
+        import(document.querySelector('script').src).then(async ({ app }) => {
+          const send = fetch;
+          let otherTab;
+          window.fetch = async (url, options) => {
+            const answer = await send(url, options);
+            await (url.endsWith('/login') && (otherTab ??= send(url, { method: 'POST' })));
+            return answer;
+          };
+          await app.live.lost();
+          return app.notes.map(note => note.text).join();
+        })
+        """;
+    assertThat(browser.run(errors)).isEmpty();
+  }
 }

@@ -205,9 +205,20 @@ export async function resume(onLoginChanged) {
     } while (isLoggingOut());
   });
   if (!me.token && !me.key_required) {
-    await login('');
+    // The broker refuses a login that brings another tab's new cookie. Only secure origins have locks.
+    await (navigator.locks?.request('blipmq-login', joinOrLogin) ?? joinOrLogin());
   }
   return Boolean(me.token);
+}
+
+/** Logs in without a key, unless another tab has just done that. */
+async function joinOrLogin() {
+  await inTurn(async () => {
+    me = await send(LOGIN, {});
+  });
+  if (!me.token) {
+    await login('');
+  }
 }
 
 /** Whether another node leads the cluster now: this one sends browsers there. */
