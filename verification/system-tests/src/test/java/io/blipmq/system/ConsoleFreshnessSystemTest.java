@@ -78,6 +78,17 @@ final class ConsoleFreshnessSystemTest extends ConsoleWithTraffic {
   }
 
   @Test
+  void aTopicThatIsReplacedBetweenTwoUpdatesShowsItsNewMessages() throws Exception {
+    publish("phoenix", 2, "old feather");
+    ConsoleWindow window = console("topics/phoenix?tab=figures").see("No subscriptions");
+    window.go("topics/phoenix").see("old feather").press("Frozen").see("Frozen since");
+    broker.topics().delete("phoenix");
+    publish("phoenix", 3, "new feather");
+    window.press("Live").see("new feather");
+    assertThat(window.shows("old feather")).isFalse();
+  }
+
+  @Test
   void theGroupOfADeletedTopicSaysSo() throws Exception {
     broker.subscribe("fleeting", "readers").close();
     ConsoleWindow window = console("groups/fleeting/readers").see("Acknowledged");

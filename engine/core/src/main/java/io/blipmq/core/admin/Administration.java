@@ -50,6 +50,7 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.search.Lookup;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.NumberedTopic;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.memory.MemoryBudget;
 import io.blipmq.core.topic.schedule.Scheduler;
@@ -328,6 +329,14 @@ public final class Administration
     caller.checkManage();
     refuseOwnMessages(topic);
     return registry.topics().require(topic).serial();
+  }
+
+  /** Returns a topic's {@link #topicId} without waking it; empty while it has no number. */
+  public Optional<Long> watchedTopicId(String topic) {
+    caller.checkWatch();
+    return registry.topics().entry(topic) instanceof NumberedTopic numbered
+        ? Optional.of(numbered.serial())
+        : Optional.empty();
   }
 
   @Override

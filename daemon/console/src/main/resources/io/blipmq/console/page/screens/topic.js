@@ -36,6 +36,8 @@ export default function topic(app, name) {
   let lookupDue = 0;
   /** Whether the last live figures lacked the topic. */
   let absent = false;
+  /** Tells the topic from a later one of the same name. A hidden tab gets no figures, so it cannot know which one it has listed. */
+  let knownId = document.hidden ? NaN : undefined;
 
   /** A name inside a pattern topic has no page of its own, so this goes on to that topic's. */
   async function lookUp() {
@@ -163,14 +165,19 @@ export default function topic(app, name) {
     subject: { path: api.path('topics', name), list: '/topics' },
     watch: () => ({ topic: name, limit: 1_000 }),
     /** @param {any} figures */
-    live({ topic, subscriptions }) {
+    live({ topic, topic_id: id, subscriptions }) {
       absent = !topic;
       if (absent) {
         lookUp();
         return;
       }
       lookupDue = 0;
-      if (missing) {
+      const replaced = knownId !== undefined && knownId !== id;
+      if (replaced && !missing && [knownId, id].every(Number.isFinite)) {
+        app.say(`${name} was deleted and created again.`);
+      }
+      knownId = id;
+      if (missing || replaced) {
         [missing, tab] = ['', ''];
         choose();
       }

@@ -180,6 +180,7 @@ final class LiveFigures {
   private static void writeTopic(JsonWriter json, Broker broker, Administration admin, View view) {
     try {
       TopicStats topic = admin.describe(view.topic());
+      admin.watchedTopicId(view.topic()).ifPresent(id -> json.name("topic_id").value((long) id));
       TopicJson.write(json.name("topic"), broker, topic, TopicSettings.unchanged());
       Page.writeBounded(
           json,
