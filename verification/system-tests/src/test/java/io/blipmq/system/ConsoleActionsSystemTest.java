@@ -446,6 +446,13 @@ final class ConsoleActionsSystemTest extends ConsoleWithTraffic {
   }
 
   @Test
+  void aNewTopicSaysWhatItKeepsWithoutLimits() throws Exception {
+    ConsoleWindow window = console("topics").press("New topic").see("Keep at most");
+    assertThat(window.shows("at most seven days")).isTrue();
+    assertThat(browser.run("stages()[0].innerHTML")).doesNotContain("no limit");
+  }
+
+  @Test
   void aTabGoesOnWithTheLoginOfATabThatOvertakesIt() throws Exception {
     console("settings").see("wal.fsync_policy");
     browser.clearCookies();

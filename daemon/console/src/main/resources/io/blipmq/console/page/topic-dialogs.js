@@ -24,16 +24,18 @@ const shown = topic => ({
 /** The options that can also be changed later. @param {any} topic as it is now */
 const options = topic => html`<div class="fields">
   <label>Keep at most <small>messages per partition</small>
-    <input name="messages" type="number" min="0" value=${shown(topic).messages} placeholder="no limit"></label>
-  <label>At most <small>per partition, such as 2GiB</small>${unitInput('size', shown(topic).size, 'no limit', SIZES)}</label>
-  <label>For at most <small>such as 12h or 7d</small>${unitInput('age', shown(topic).age, 'no limit')}</label>
+    <input name="messages" type="number" min="0" value=${shown(topic).messages} placeholder="not set"></label>
+  <label>At most <small>per partition, such as 2GiB</small>${unitInput('size', shown(topic).size, 'not set', SIZES)}</label>
+  <label>For at most <small>such as 12h or 7d</small>${unitInput('age', shown(topic).age, 'not set')}</label>
   <label>Time to live <small>such as 30s or 1h</small>${unitInput('ttl', shown(topic).ttl, 'the broker’s default')}</label>
   <label class="wide">When full
     <select name="when_full">
       ${[['evict_oldest', 'drop the oldest messages'], ['block', 'make publishers wait'], ['fail', 'refuse new messages']].map(([value, text]) => html`
         <option value=${value} ?selected=${topic.when_full === value}>${text}</option>`)}
     </select></label>
-</div>`;
+</div>
+<p class="hint">${topic.retention && !Object.values(topic.retention).some(Boolean) ? 'This topic keeps everything until you set a limit.'
+  : 'Without a limit of messages, size or age, the topic keeps only its groups’ backlogs and some history. By default, history stays for at most seven days.'}</p>`;
 
 /**
  * Returns only the edited options, so that saving does not undo another client's change.
