@@ -132,6 +132,18 @@ final class ConsoleFreshnessSystemTest extends ConsoleWithTraffic {
   }
 
   @Test
+  void goingToANameInAPatternTopicShowsOnlyThatName() throws Exception {
+    broker.topics().create("parcels/#", TopicOptions.defaults());
+    publish("parcels/4711", 1, "two hats");
+    publish("parcels/4712", 1, "one scarf");
+    ConsoleWindow window = console("settings").see("wal.fsync_policy").press("Go to");
+    window.fill("Topic, group", "parcels/4711").see("parcels/#");
+    browser.run("document.querySelector('[role=option]').click()");
+    assertThat(window.value("Name or pattern")).isEqualTo("parcels/4711");
+    assertThat(window.see("two hats").shows("one scarf")).isFalse();
+  }
+
+  @Test
   void anEmptyBrokerSaysWhatToDoFirst(@TempDir Path own) throws Exception {
     try (Daemon empty = Daemon.in(own).with("BLIPMQ_CONSOLE_READ_ONLY", "true").start();
         BlipMQ client = empty.client()) {

@@ -2,6 +2,7 @@
 import { html, render } from './lit-html.js';
 import * as api from './api.js';
 import { isThere, menu } from './frame.js';
+import { isInside } from './names.js';
 import { suggestTopics } from './topic-search.js';
 
 /** @typedef {import('./app.js').app} App */
@@ -53,7 +54,9 @@ export function jump(app) {
     if (mine === turn) {
       nothing = failure || 'No match';
       found = found.concat(
-        topics.map(topic => ({ name: topic, kind: 'topic', hash: api.path('topics', topic) })),
+        topics.map(topic => (isInside(topic, text) && !topic.includes(text) && !topics.includes(text)
+          ? { name: text, kind: `in ${topic}`, hash: `${api.path('topics', topic)}?${new URLSearchParams({ name: text })}` }
+          : { name: topic, kind: 'topic', hash: api.path('topics', topic) })),
         groups.groups.map((/** @type {any} */ { topic, group }) => ({ name: `${group} of ${topic}`, kind: 'group', hash: api.path('groups', topic, group) })));
       draw();
     }

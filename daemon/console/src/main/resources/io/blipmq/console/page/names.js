@@ -21,7 +21,7 @@ function covers(pattern, names) {
 }
 
 /** Whether a name lies inside a pattern topic. @param {string} topic @param {string} names */
-const isInside = (topic, names) => topic !== names && isPattern(topic) && covers(topic, names);
+export const isInside = (topic, names) => topic !== names && isPattern(topic) && covers(topic, names);
 
 /**
  * Returns the pattern topic that stores a name, if there is one.
