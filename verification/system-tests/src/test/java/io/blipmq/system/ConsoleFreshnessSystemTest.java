@@ -178,6 +178,25 @@ final class ConsoleFreshnessSystemTest extends ConsoleWithTraffic {
   }
 
   @Test
+  void aDialogKeepsItsTextAndItsWarningWhenTheBrokerReturns() throws Exception {
+    publish("attic", 1, "dust");
+    try (PoorLink link = new PoorLink(daemon.port())) {
+      ConsoleWindow window = ConsoleWindow.open(browser, link.port()).go("topics/attic");
+      window.see("dust").press("Purge").see("This deletes").fill("Type attic", "attic");
+      link.goDown();
+      window.press("Purge").see("may or may not have been done");
+      // A broker that has restarted does not know the login either.
+      browser.clearCookies();
+      link.heal();
+      window.see("has reconnected").seeNoMore("Offline").see("dust");
+      assertThat(window.value("Type attic")).isEqualTo("attic");
+      assertThat(window.shows("may or may not have been done")).isTrue();
+      assertThat(browser.run("document.querySelector('dialog .primary').disabled"))
+          .isEqualTo("true");
+    }
+  }
+
+  @Test
   void aPageFollowsAChangeOfLeader(@TempDir Path own) throws Exception {
     try (RunningCluster cluster = new RunningCluster(own, 3).withSteadyLeader().start();
         BlipMQ client = cluster.client()) {

@@ -239,6 +239,19 @@ final class ConsoleKeysSystemTest {
   }
 
   @Test
+  void theWarningOfAnUnansweredActionOutlastsTheLogin() throws Exception {
+    try (PoorLink link = new PoorLink(locked.port())) {
+      ConsoleWindow window = logIn(link.port(), "s3cret-all").go("topics").press("New topic");
+      link.goDown();
+      window.fill("Name", "unsure").press("Create").see("may or may not have been done");
+      browser.clearCookies();
+      link.heal();
+      assertThat(window.see("Your login has ended").shows("may or may not have been done"))
+          .isTrue();
+    }
+  }
+
+  @Test
   void tabsShareTheirLogin() throws Exception {
     ConsoleWindow window = ConsoleWindow.open(browser, locked.port()).see("One of the keys");
     browser.inAnotherTab(() -> logIn(locked.port(), "s3cret-all"));

@@ -2,6 +2,7 @@
 import { html, render } from './lit-html.js';
 import * as api from './api.js';
 import { ignoreRepeats } from './clicks.js';
+import { outdateDialogs, tell, unconfirmed } from './dialog.js';
 import { applyTyped, dropTyped } from './fields.js';
 import { problems } from './findings.js';
 import { frame, mayOpen } from './frame.js';
@@ -211,9 +212,13 @@ function decoded(part) {
 
 /** @param {boolean} [sameLogin] whether a dialog may stay whose contents cannot be shown again */
 function leave(sameLogin = false) {
-  dropTyped();
   const dialogs = [...document.querySelectorAll('dialog')];
   dialogs.filter(dialog => !sameLogin || dialog.getAttribute('closedby') !== 'none').forEach(dialog => dialog.close());
+  closeScreen();
+}
+
+function closeScreen() {
+  dropTyped();
   screen?.close?.();
   screen = undefined;
   repeats.clear();
@@ -266,10 +271,12 @@ async function navigate() {
   if (!loggedIn) {
     return;
   }
-  leave(true);
   if (place) {
+    leave(true);
     // An error is about the screen that caused it.
     app.hushErrors();
+  } else {
+    closeScreen();
   }
   place = here;
   incomplete = !app.live.connected;
@@ -291,6 +298,7 @@ async function entered(keep = false) {
     app.live.start();
   } else {
     place = '';
+    outdateDialogs();
   }
   app.may = { watch: api.me.watch, manage: api.me.manage, change: api.me.manage && api.me.changes, publish: api.me.changes };
   [app.about, app.cluster] = app.may.watch
@@ -329,7 +337,9 @@ async function start() {
       expired ||= loggedIn;
       loggedIn = false;
       app.live.connected = true;
+      const warnings = unconfirmed();
       leave();
+      warnings.forEach(warning => tell('Not confirmed', warning));
     }
   } catch (e) {
     starting = false;

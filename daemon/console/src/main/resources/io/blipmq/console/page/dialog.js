@@ -6,6 +6,18 @@ export const STAY = Symbol('stay');
 
 let opened = 0;
 
+/** The open dialogs that can change something. @type {Set<{ outdate: () => void, unanswered: () => string }>} */
+const questions = new Set();
+
+/**
+ * Leaves the open dialogs to be read, but no longer to be sent. After a restart, the offsets and IDs
+ * that they rely on may mean something else.
+ */
+export const outdateDialogs = () => questions.forEach(question => question.outdate());
+
+/** Returns the warnings of the open dialogs whose actions the broker has not answered. */
+export const unconfirmed = () => [...questions].map(question => question.unanswered()).filter(Boolean);
+
 /**
  * Opens a dialog around a form, and closes it when the form has been sent and has done its work.
  * @param {object} dialog
@@ -28,11 +40,20 @@ export function ask({ title, body, button, dismiss = 'Cancel', danger = false, w
   element.setAttribute('aria-labelledby', id);
   let failure = '';
   let busy = false;
+  let answered = true;
+  let outdated = false;
+  const question = {
+    outdate() {
+      outdated = true;
+      draw();
+    },
+    unanswered: () => (answered || !failure ? '' : `${title}: ${failure}`),
+  };
 
   /** @param {SubmitEvent} event */
   async function send(event) {
     event.preventDefault();
-    if (busy || !ready()) {
+    if (busy || outdated || !ready()) {
       return;
     }
     busy = true;
@@ -44,6 +65,7 @@ export function ask({ title, body, button, dismiss = 'Cancel', danger = false, w
       }
     } catch (e) {
       failure = /** @type {Error} */ (e).message;
+      answered = /** @type {{ status?: number }} */ (e).status !== 0;
       // A change of the login closes the dialog, which would look like success.
       if (!element.open) {
         tell('Not confirmed', failure);
@@ -58,9 +80,10 @@ export function ask({ title, body, button, dismiss = 'Cancel', danger = false, w
       <h2 id=${id}>${title}</h2>
       ${body()}
       ${failure ? html`<p class="error-text" role="alert">${failure}</p>` : ''}
+      ${outdated ? html`<p class="notice warning" role="alert">The console has reconnected, and the broker may have restarted. Close this dialog, check the current state, and open it again.</p>` : ''}
       <div class="buttons">
         ${only ? '' : html`<button type="button" @click=${() => element.close()}>${dismiss}</button>`}
-        <button class=${danger ? 'primary danger' : 'primary'} ?disabled=${busy || !ready()}>${button}</button>
+        <button class=${danger ? 'primary danger' : 'primary'} ?disabled=${busy || outdated || !ready()}>${button}</button>
       </div>
     </form>`, element);
   }
@@ -70,7 +93,11 @@ export function ask({ title, body, button, dismiss = 'Cancel', danger = false, w
     // For browsers without that attribute.
     element.addEventListener('cancel', event => event.preventDefault());
   }
+  if (!only && !keep) {
+    questions.add(question);
+  }
   element.addEventListener('close', () => {
+    questions.delete(question);
     element.remove();
     closed?.();
   });
