@@ -26,8 +26,9 @@ final class ConsolePatternGroupSystemTest {
   private static Browser browser;
 
   @BeforeAll
-  static void start() throws IOException {
+  static void start() throws IOException, InterruptedException {
     browser = Browser.shared();
+    browser.watch();
   }
 
   @AfterAll
@@ -39,6 +40,7 @@ final class ConsolePatternGroupSystemTest {
   void leaveTheLastBroker() throws IOException, InterruptedException {
     browser.go("about:blank");
     browser.look(1280, 800, false);
+    var _ = browser.complaints();
   }
 
   @Test
