@@ -176,8 +176,12 @@ public final class SubscriberWorkload implements SimulationWorkload {
       int first = sensorTopics.size();
       IntStream.rangeClosed(first + 1, first + 8).forEach(i -> sensorTopics.add(SENSORS + i));
       sense(sensorTopics.subList(first, first + 8));
-      if (random.nextInt(3) == 0) {
-        sensorTopics.subList(first, first + 4).forEach(this::delete);
+      for (String topic : sensorTopics.subList(first, first + 6)) {
+        switch (random.nextInt(3)) {
+          case 0 -> delete(topic);
+          case 1 -> purge(topic);
+          default -> {}
+        }
       }
       catchUp(viewer, false);
     }
