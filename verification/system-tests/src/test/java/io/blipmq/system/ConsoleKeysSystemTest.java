@@ -241,7 +241,8 @@ final class ConsoleKeysSystemTest {
   @Test
   void theWarningOfAnUnansweredActionOutlastsTheLogin() throws Exception {
     try (PoorLink link = new PoorLink(locked.port())) {
-      ConsoleWindow window = logIn(link.port(), "s3cret-all").go("topics").press("New topic");
+      ConsoleWindow window =
+          logIn(link.port(), "s3cret-all").go("topics").see("traffic").press("New topic");
       link.goDown();
       window.fill("Name", "unsure").press("Create").see("may or may not have been done");
       browser.clearCookies();

@@ -276,6 +276,8 @@ async function navigate() {
     // An error is about the screen that caused it.
     app.hushErrors();
   } else {
+    // A dialog may have been opened from the old screen while the login was renewed.
+    outdateDialogs();
     closeScreen();
   }
   place = here;
@@ -334,12 +336,16 @@ async function start() {
       }
       await entered(loggedIn && api.me.token === token && !incomplete);
     } else {
+      const wasLoggedIn = loggedIn;
       expired ||= loggedIn;
       loggedIn = false;
       app.live.connected = true;
-      const warnings = unconfirmed();
-      leave();
-      warnings.forEach(warning => tell('Not confirmed', warning));
+      // A late refusal comes here again, and must not close the warnings.
+      if (wasLoggedIn) {
+        const warnings = unconfirmed();
+        leave();
+        warnings.forEach(warning => tell('Not confirmed', warning));
+      }
     }
   } catch (e) {
     starting = false;
