@@ -331,10 +331,12 @@ public final class Administration
     return registry.topics().require(topic).serial();
   }
 
-  /** Returns a topic's {@link #topicId} without waking it; empty while it has no number. */
+  /** Returns a topic's {@link #topicId} without waking it; empty if it has no lasting number. */
   public Optional<Long> watchedTopicId(String topic) {
     caller.checkWatch();
+    // A light topic gets a new number whenever it wakes.
     return registry.topics().entry(topic) instanceof NumberedTopic numbered
+            && !(numbered instanceof BrokerTopic awake && awake.light() != null)
         ? Optional.of(numbered.serial())
         : Optional.empty();
   }
