@@ -93,7 +93,15 @@ abstract sealed class NameReader permits NameGroup, NameSubscriber {
   /** Checks the place of an event that it gets for the first time. */
   final void checkOrder(NamedEvent event) {
     int before = latest.getOrDefault(event.name, -1);
-    world.check(event.number > before, "%s gets %s after event %d", name, event, before);
+    // A QoS 0 event does not wait until a deletion is stored. If a crash then undoes the deletion,
+    // the earlier events are back, and must still be delivered.
+    boolean restored =
+        before >= 0
+            && !events.get(before).logged
+            && event.deleted
+            && event.deletedInLife < world.life();
+    world.check(
+        event.number > before || restored, "%s gets %s after event %d", name, event, before);
     latest.put(event.name, event.number);
     awaited.remove(event.number);
     passOver(

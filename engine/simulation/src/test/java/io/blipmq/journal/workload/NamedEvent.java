@@ -18,6 +18,9 @@ final class NamedEvent {
   /** Whether the deletion of the pattern topic may have taken it. */
   boolean deleted;
 
+  /** The broker's life in which its pattern topic was deleted; negative if it was not. */
+  int deletedInLife = -1;
+
   NamedEvent(int number, String name, boolean logged, long sentMillis) {
     this.number = number;
     this.name = name;

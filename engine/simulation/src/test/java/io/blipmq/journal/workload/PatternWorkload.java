@@ -193,7 +193,10 @@ public final class PatternWorkload implements SimulationWorkload {
       return;
     }
     for (NamedEvent event : events) {
-      event.deleted |= isInPattern(event.name);
+      if (!event.deleted && isInPattern(event.name)) {
+        event.deleted = true;
+        event.deletedInLife = world.life();
+      }
       event.inPattern = false;
     }
     values.keySet().removeIf(this::isInPattern);
